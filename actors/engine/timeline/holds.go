@@ -21,9 +21,9 @@ func (h Hold) micros() int64 { return h.Us }
 // Held records that a custom stage has delayed a request, if that is a write and the delay is among the longest.
 func (t *Timeline) Held(stage string, r *messages.Request, us int64) {
 	if us >= minHoldUs && r.Op.IsWrite() && t.holds.qualifies(us) {
-		t.holds.add(Hold{Stage: stage, Session: r.Session, Xid: r.Xid, Us: us}, holdsKept)
+		addSlowest(&t.holds, Hold{Stage: stage, Session: r.Session, Xid: r.Xid, Us: us}, holdsKept)
 	}
 }
 
 // Holds returns the longest holds of the same periods as Slowest, longest first. Each lasted at least a millisecond.
-func (t *Timeline) Holds() []Hold { return t.holds.list(2 * holdsKept) }
+func (t *Timeline) Holds() []Hold { return listSlowest(&t.holds, 2*holdsKept) }

@@ -28,7 +28,9 @@ type slowest[T timed] struct {
 // qualifies reports whether a write with this latency belongs in the list.
 func (s *slowest[T]) qualifies(us int64) bool { return us > s.above.Load() }
 
-func (s *slowest[T]) add(w T, kept int) {
+// addSlowest and listSlowest are not methods, because Go compiles the methods of a generic type, and the sort that they call, again in
+// every package whose types refer to a Timeline.
+func addSlowest[T timed](s *slowest[T], w T, kept int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := append(s.periods[0], w)
@@ -42,7 +44,7 @@ func (s *slowest[T]) add(w T, kept int) {
 
 func bySlowness[T timed](a, b T) int { return cmp.Compare(b.micros(), a.micros()) }
 
-func (s *slowest[T]) list(limit int) []T {
+func listSlowest[T timed](s *slowest[T], limit int) []T {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := slices.Concat(s.periods[0], s.periods[1])

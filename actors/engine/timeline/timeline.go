@@ -135,7 +135,7 @@ func (t *Timeline) Failed(r *messages.Request, code messages.ErrCode, began, end
 	way := Way{Session: r.Session, Xid: r.Xid, Op: r.Op, Err: code}
 	way.Path, way.Time = describe()
 	way.fill(r.Received, [stages]int64{Committed: began, Applied: ended}, ended)
-	t.failed.add(way, failedKept)
+	addSlowest(&t.failed, way, failedKept)
 }
 
 // Replied is called by a connection that has written all its output to the socket. last is the zxid of the last reply.
@@ -158,7 +158,7 @@ func (t *Timeline) Replied(conn messages.ConnID, last uint64, clock func() int64
 		t.Parts[i].Observe(way.Parts[i], 1)
 	}
 	if path := w.path.Load(); path != nil {
-		t.slowest.add(way, SlowestKept)
+		addSlowest(&t.slowest, way, SlowestKept)
 	}
 }
 
@@ -213,7 +213,7 @@ func (t *Timeline) Ways(zxids []messages.Zxid) (ways []Way) {
 // Slowest returns the slowest writes of the last five to ten minutes, slowest first, provided that BeginPeriod is called every five
 // minutes. Besides SlowestKept successful writes, it includes the slowest failed ones.
 func (t *Timeline) Slowest() []Way {
-	list := append(t.slowest.list(SlowestKept), t.failed.list(failedKept)...)
+	list := append(listSlowest(&t.slowest, SlowestKept), listSlowest(&t.failed, failedKept)...)
 	slices.SortStableFunc(list, bySlowness)
 	return list
 }
