@@ -1,4 +1,4 @@
-package memberlist
+package server_test
 
 import (
 	"errors"
@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/memberlist"
 )
 
 func membershipOf(t *testing.T, ids, version string) messages.Membership {
@@ -28,7 +29,7 @@ func membershipOf(t *testing.T, ids, version string) messages.Membership {
 }
 
 // Server 1 of three has no record, one other file, and a static list.
-func TestCompleteRecord(t *testing.T) {
+func TestCompleteMemberRecord(t *testing.T) {
 	for _, tc := range []struct{ file, ids, version, list, want string }{
 		{"zoo.cfg.bak", "1", "0", "1", "1,1 2 3"},
 		{"zoo.cfg.dynamic.100000001", "12", "100000001", "1", "1 2,1 2 3"},
@@ -53,7 +54,7 @@ func TestCompleteRecord(t *testing.T) {
 		if err := errors.Join(store.SetMembership(kept), os.WriteFile(filepath.Join(dir, tc.file), []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		CompleteRecord(store, disk.OSFS{}, c)
+		memberlist.CompleteRecord(store, disk.OSFS{}, c)
 		kept, _, err = store.Membership()
 		if err := errors.Join(err, store.Close()); err != nil || strings.Join(kept.Listed, ",") != tc.want {
 			t.Errorf("%+v: the record is %q: %v", tc, kept.Listed, err)

@@ -1,4 +1,4 @@
-package visibility
+package server_test
 
 import (
 	"strings"
@@ -9,9 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
-func TestFilter(t *testing.T) {
+func TestVisibilityFilter(t *testing.T) {
 	nodes := tree.New()
 	for _, n := range []struct {
 		path  string
@@ -28,7 +29,8 @@ func TestFilter(t *testing.T) {
 		t.Fatal(err)
 	}
 	view := &actors.View{Tree: tree.NewShared(nodes)}
-	viewer, admin := New(view, registry, access.Caller{Role: access.Viewer}), New(nil, registry, access.Caller{Role: access.Admin})
+	viewer := visibility.New(view, registry, access.Caller{Role: access.Viewer})
+	admin := visibility.New(nil, registry, access.Caller{Role: access.Admin})
 	for _, c := range []struct {
 		path      string
 		now, past bool
@@ -43,7 +45,7 @@ func TestFilter(t *testing.T) {
 	if !viewer.Below("/a/closed dir/open", "/a/closed dir/open/x") {
 		t.Error("a child of a readable node that the caller has named is hidden")
 	}
-	if New(nil, registry, access.Caller{Role: access.Operator}).Path("/a") {
+	if visibility.New(nil, registry, access.Caller{Role: access.Operator}).Path("/a") {
 		t.Error("a name is visible although the ACLs are unknown")
 	}
 	for line, want := range map[string]string{
@@ -56,12 +58,13 @@ func TestFilter(t *testing.T) {
 	}
 }
 
-func TestCauses(t *testing.T) {
+func TestVisibilityOfCauses(t *testing.T) {
 	registry, err := auth.NewRegistry()
 	if err != nil {
 		t.Fatal(err)
 	}
-	operator, admin := New(nil, registry, access.Caller{Role: access.Operator}), New(nil, registry, access.Caller{Role: access.Admin})
+	operator := visibility.New(nil, registry, access.Caller{Role: access.Operator})
+	admin := visibility.New(nil, registry, access.Caller{Role: access.Admin})
 	for _, line := range []string{
 		`stage rule failed: parsing "s3cr3t"`, `{"reason":"s3cr3t","message":"stage rule rejected a request"}`, "actor prep panicked: s3cr3t",
 		`{"error":"s3cr3t","message":"the consumer is not making progress; it will keep retrying"}`,

@@ -1,4 +1,4 @@
-package jobs
+package server_test
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/jobs"
 )
 
 func TestFailureIsShownWhileTheJobIsNeeded(t *testing.T) {
@@ -31,7 +32,7 @@ func TestFailureIsShownWhileTheJobIsNeeded(t *testing.T) {
 		env := &command.Environment{Runtime: &engine.Runtime{Metrics: &engine.Metrics{}}, Board: &cluster.StatusBoard{}}
 		env.Board.PutPeer(cluster.PeerStatus{ID: 1, State: c.state, Members: messages.Membership{Members: []messages.Member{{ID: 1}, {ID: 2}}}})
 		env.Board.PutPhase(c.phase)
-		parts, _ := Start(env)
+		parts, _ := jobs.Start(env)
 		env.Runtime.Metrics.Jobs.Report(c.job, errors.New("input/output error"))
 		found := parts.Findings()
 		shown := len(found) == 1 && found[0].KeepsOut == c.job.Learner && strings.HasSuffix(found[0].Text, "input/output error")
