@@ -27,24 +27,35 @@ build() {
 	go test -C "$MUTANT_ROOT" -c -o "$binary" -overlay "$temp/overlay.json" -vet=off -ldflags='-s -w' "./$MUTANT_PACKAGE" >"$temp/out" 2>&1
 }
 
-# run_tests runs the tests of the actors (selection "run") or all others ("skip"). It returns 0 if they pass, and 124 after five minutes.
+# run_tests returns 0 if the tests pass, and 124 after five minutes.
 # Limits on CPU time and memory, which do not depend on the machine's load, end a mutant's infinite loop.
-run_tests() ( # selection seconds
+run_tests() ( # pattern seconds
 	cd "$MUTANT_ROOT/$MUTANT_PACKAGE" && ulimit -t "$2" -d 2097152 -c 0 || exit 125
-	actors=$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(.*/\1/p' actor*_test.go 2>/dev/null | paste -sd '|')
-	timeout 300 "$binary" -test.failfast "-test.$1" "^($actors)\$"
-) >"$temp/out" 2>&1
+	timeout 300 "$binary" -test.failfast -test.run "^($1)\$"
+) >"$temp/out" 2>&1 </dev/null
 
-# baseline checks that the unchanged package passes, and derives the CPU limits from that run.
+# baseline checks that each test of the unchanged package passes. It writes the file "tests", with the fastest test first. A line has the
+# CPU time in milliseconds, the name, and the numbers of the mutants in a shared binary that the test reaches.
 baseline() { # directory of the Go files
-	local selection user system TIMEFORMAT='%0U %0S'
+	local test tests user system TIMEFORMAT='%3U %3S'
 	cd "$1" || exit 3
 	build || abort "the tests do not compile: $(<"$temp/out")"
-	for selection in skip run; do
-		{ time run_tests "$selection" 300; } 2>"$temp/time" || abort "the tests fail without a mutation: $(<"$temp/out")"
+	tests=$("$binary" -test.list . 2>/dev/null | grep -E '^(Test|Fuzz|Example)') || abort "cannot list the tests"
+	for test in $tests; do
+		{ time run_tests "$test" 300; } 2>"$temp/time" || abort "the tests fail without a mutation: $(grep -v '^reached mutant\|^$' "$temp/out")"
 		read -r user system <"$temp/time"
-		echo $((5 + 4 * (user + system))) >"$MUTANT_STATE/$selection.seconds"
-	done
+		echo "$((10#${user/[.,]/} + 10#${system/[.,]/})) $test $(sed -n 's/^reached mutant //p' "$temp/out" | tr '\n' ,)"
+	done >"$temp/tests"
+	sort -n "$temp/tests" >"$MUTANT_STATE/tests"
+}
+
+# batches prints a pattern and a CPU limit in seconds for each run of the test binary. It omits the tests that do not reach the mutant. Each
+# batch may take four times as long as the previous one, so most mutants are killed early, and a survivor needs few processes.
+batches() {
+	awk -v mutant="${MUTANT-}" -v size=100 '
+		function flush() { if (names) print substr(names, 2), 2 + int(4 * ms / 1000); names = ""; ms = 0; size *= 4 }
+		mutant == "" || index("," $3, "," mutant ",") { if (ms + $1 > size) flush(); names = names "|" $2; ms += $1 }
+		END { flush() }' "$MUTANT_STATE/tests"
 }
 
 # cover prints a coverage profile with every line, so that every mutant is tested; a mutant in code that no test runs then survives.
@@ -55,21 +66,20 @@ cover() {
 }
 
 # fails reports whether tests fail. Tests that neither finish nor fail do not count, because the machine may only be busy.
-fails() { # selection
-	run_tests "$1" "$(<"$MUTANT_STATE/$1.seconds")"
+fails() { # pattern seconds
+	run_tests "$@"
 	case $? in
 	0 | 124) return 1 ;;
 	125 | 126 | 127) abort "the tests could not start: $(<"$temp/out")" ;;
 	esac
 }
 
-# killed counts a mutant as killed only if the tests fail twice, because a test's deadline can also expire on a busy machine. The tests of
-# the actors run last, because they are the slowest.
+# killed counts a mutant as killed only if the tests fail twice, because a test's deadline can also expire on a busy machine.
 killed() {
-	local selection
-	for selection in skip run; do
-		if fails "$selection" && fails "$selection"; then return 0; fi
-	done
+	local pattern seconds
+	while read -r pattern seconds; do
+		if fails "$pattern" "$seconds" && fails "$pattern" "$seconds"; then return 0; fi
+	done < <(batches)
 	return 1
 }
 
@@ -82,9 +92,9 @@ test_mutant() {
 	! killed
 }
 
-# test_operand tests one mutant in the shared binary, and prints the result as gremlins does.
-test_operand() { # number position
-	if MUTANT=$1 killed; then echo "KILLED DROP_OPERAND at $2"; else echo "LIVED DROP_OPERAND at $2"; fi
+# test_shared tests one mutant in the shared binary, and prints the result as gremlins does.
+test_shared() { # number mutator position
+	if MUTANT=$1 killed; then echo "KILLED $2 at $3"; else echo "LIVED $2 at $3"; fi
 }
 
 temp=$(mktemp -d "$MUTANT_STATE/mutant.XXXXXX") || abort "cannot create a temporary directory"
@@ -94,7 +104,7 @@ case $* in
 'mod download') ;;
 'test -cover -coverprofile '*) baseline "$MUTANT_ROOT/$MUTANT_PACKAGE" && cover >"$4" ;;
 'test -timeout '*) test_mutant ;;
-'build-operands '*) binary=$MUTANT_STATE/test baseline "$2" ;;
-'test-operand '*) binary=$MUTANT_STATE/test test_operand "$2" "$3" ;;
+'build-shared '*) binary=$MUTANT_STATE/test baseline "$2" ;;
+'test-shared '*) binary=$MUTANT_STATE/test test_shared "${@:2}" ;;
 *) abort "unexpected command from gremlins: go $*" ;;
 esac
