@@ -56,3 +56,34 @@ func TestPasswordWithoutTLSIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestLearnerReportsATouchBeforeTheSessionCanExpire(t *testing.T) {
+	const firstMs, timeout, tick = 20_000, 10_000, 5000
+	const interval = timeout / jute.TouchesPerTimeout
+	for _, test := range []struct {
+		afterMs         int64
+		touches, urgent bool
+	}{{interval - 1, false, false}, {interval, true, false}, {timeout - tick, true, false}, {timeout - tick + 1, true, true}} {
+		c := serving(t)
+		c.opts.PromptTouches, c.opts.TickMs, c.touched = true, tick, 0
+		if c.Relinked() != nil || sends[session.TakeTouches](c.touch(firstMs*1000)) {
+			t.Error("the first touch is repeated or urgent")
+		}
+		out := c.touch((firstMs + test.afterMs) * 1000)
+		if sends[*messages.Touch](out) != test.touches || sends[session.TakeTouches](out) != test.urgent {
+			t.Errorf("%+v: sends %v", test, out)
+		}
+	}
+}
+
+func TestThrottledSessionIsTouchedOnlyWithASignOfLife(t *testing.T) {
+	const pause, now = 100, 1000
+	for s, want := range map[signs]bool{
+		{wrote: true}: false, {wrote: true, read: true}: true, {inputAt: now}: false,
+		{wrote: true, inputAt: now - 149}: true, {wrote: true, inputAt: now - 150}: false,
+	} {
+		if got := new(liveness).check(s, pause, now); got != want {
+			t.Errorf("%+v: touched: %v", s, got)
+		}
+	}
+}

@@ -91,3 +91,114 @@ func TestAuthReplyDoesNotOvertakeDelayedRequests(t *testing.T) {
 		t.Errorf("%d entries and %d logins still wait", d.queue.Len(), d.logins)
 	}
 }
+
+// countedReads counts the attempts to read directly from the tree.
+type countedReads struct {
+	stage.Reads
+	attempts int
+}
+
+func (r *countedReads) Answer([]messages.Request, func() bool) (int, messages.Output) {
+	r.attempts++
+	return 0, messages.Output{}
+}
+
+func TestDirectReadDoesNotOvertakeAWrite(t *testing.T) {
+	c, reads := serving(t), &countedReads{}
+	a := &connActor{core: c, links: stage.Links{Reads: reads}, upToDate: func() bool { return true }}
+	c.Bytes(setData(1, 1), 3000)
+	wantOps(t, c, "setData")
+	c.Bytes(requestFrame(2, messages.OpGetData), 3000)
+	a.answerReads(false)
+	c.Output(&messages.Output{Replies: 1})
+	a.socket.out.state = writeStuck
+	a.answerReads(false)
+	if reads.attempts != 0 {
+		t.Fatal("the read is answered before the reply to the write has been sent")
+	}
+	a.socket.out.state = writeIdle
+	a.answerReads(false)
+	if reads.attempts != 1 {
+		t.Error("the read is not answered directly afterward")
+	}
+}
+
+func TestOrderedPingWaitsForAForwardedRequest(t *testing.T) {
+	for _, test := range []struct {
+		reasons, legacy bool
+		want            string
+	}{{want: "ping=0"}, {reasons: true, want: "ping"}, {legacy: true, want: "ping"}} {
+		c := serving(t)
+		c.reasons, c.legacy = test.reasons, test.legacy
+		c.Bytes(requestFrame(1, messages.OpGetData), 6_600_000)
+		wantOps(t, c, "getData")
+		c.Bytes(requestFrame(messages.XidPing, messages.OpPing), 6_600_001)
+		wantOps(t, c, test.want)
+	}
+}
+
+func TestXidOfAProbeDoesNotLetOtherRequestsOvertake(t *testing.T) {
+	for op, reasons := range map[messages.OpCode]bool{messages.OpSetData: true, messages.OpSync: false} {
+		c := limitedConn(t, &fakeLimits{}, 1)
+		c.reasons = reasons
+		c.Bytes(requestFrame(lastProbeXid, op), 3000)
+		wantOps(t, c)
+	}
+}
+
+func TestCloseAndProbeNeedNoToken(t *testing.T) {
+	c := limitedConn(t, &fakeLimits{})
+	c.reasons = true
+	c.Bytes(slices.Concat(requestFrame(lastProbeXid, messages.OpSync), requestFrame(1, messages.OpCloseSession)), 3000)
+	wantForwarded(t, c, lastProbeXid, 1)
+}
+
+func TestAbandonedRequestDoesNotFailBeforeAQueuedOne(t *testing.T) {
+	c := limitedConn(t, &fakeLimits{tokens: 1}, 1, 2)
+	c.closeIfAnswered()
+	if c.delays.abandoned {
+		t.Fatal("the request of a connected client is abandoned")
+	}
+	c.InputEnded()
+	c.failAbandoned(3000)
+	if got := written(c); len(got) != 0 {
+		t.Errorf("wrote %x before the first reply", got)
+	}
+}
+
+func TestHalfClosedConnectionStaysOpenUntilItsLastReply(t *testing.T) {
+	c := testConn(t)
+	c.Bytes(slices.Concat(connectFrame(0, 10000, 0, false), setData(1, 1), setData(2, 1)), 0)
+	c.InputEnded()
+	c.SessionReady(&messages.SessionReady{Session: 9, Timeout: 10000}, 0)
+	wantForwarded(t, c, 1, 2)
+	c.Output(&messages.Output{Replies: 1})
+	if reason, _, closing := c.Closing(); closing {
+		t.Fatalf("closed before the last reply: %s", reason)
+	}
+	c.Output(&messages.Output{Replies: 1})
+	wantClosed(t, c, "the client closed")
+}
+
+// Other libraries would take the notice for the reply to their oldest request.
+func TestRejectionNoticeIsSentOnlyOnRequest(t *testing.T) {
+	for _, reasons := range []bool{false, true} {
+		c := serving(t)
+		c.reasons = reasons
+		c.noticeRejection(messages.NewRejection("stage", "reason"))
+		if got := written(c); (len(got) > 0) != reasons {
+			t.Errorf("reasons %v: wrote %x", reasons, got)
+		}
+	}
+}
+
+func TestDirectReadsLeaveTheOtherRequestsInOrder(t *testing.T) {
+	for n, want := range map[int][]int32{1: {2, 3}, 3: nil} {
+		c := limitedConn(t, &fakeLimits{tokens: 3}, 1, 2, 3)
+		c.takeDirect(n)
+		if c.queued() != len(want) || (c.batch == nil) != (want == nil) {
+			t.Errorf("after %d direct reads the queue is %+v", n, c.batch)
+		}
+		wantForwarded(t, c, want...)
+	}
+}

@@ -48,3 +48,12 @@ func TestUnreportedTouchesAreLimited(t *testing.T) {
 		t.Errorf("the lease keeps %v", l.unreported)
 	}
 }
+
+func TestHeartbeatsRestoreALeaseIfTheLeaderGrantsNoRenewals(t *testing.T) {
+	l := &sessionLease{timeout: 10, noRenewals: true}
+	l.touched(20, 20)
+	l.heartbeats(21, 21, 21)
+	if !l.lasts(29) || l.lasts(30) {
+		t.Errorf("the lease is %+v", l)
+	}
+}

@@ -200,3 +200,61 @@ func drawQuotaWrite(t *rapid.T) messages.Request {
 	}
 	return r
 }
+
+func TestQuotaThatIsNotEnforcedOnlyWarns(t *testing.T) {
+	d := quotaKit(t, 1, 1)
+	d.prep.opts.EnforceQuota = false
+	open := actortest.OpenACL()
+	limits := messages.QuotaPath + "/a/" + messages.QuotaLimitNode
+	d.wantAll(messages.ErrOK, d.set(limits, "count=2,bytes=2=;byteHardLimit=1;countHardLimit=1", -1), d.createWith("/a/b", "xx", open))
+	d.apply()
+	d.wantAll(messages.ErrOK, d.set("/a/b", "xxx", -1), d.delete("/a/b", -1))
+	var warnings []string
+	d.prep.overQuota = func(_, what string, used, _ int64) { warnings = append(warnings, fmt.Sprint(what, used)) }
+	d.wantAll(messages.ErrOK, d.createWith("/a/b", "xx", open), d.createWith("/a/c", "x", open))
+	if !slices.Equal(warnings, []string{"count3", "bytes3"}) {
+		t.Errorf("the warnings are %q", warnings)
+	}
+}
+
+func TestQuotaCountsTheGrowthOfAMultiButNotItsSavings(t *testing.T) {
+	set := func(path, data string) jute.MultiOp {
+		return jute.MultiOp{Op: messages.OpSetData, Record: jute.SetDataRequest{Path: path, Data: []byte(data), Version: -1}}
+	}
+	create := func(path string) jute.MultiOp { return creation(messages.OpCreate, path, 0) }
+	d := quotaKit(t, 2, 1)
+	d.wantInMulti(messages.ErrQuotaExceeded, create("/a/b"), create("/a/c"))
+	d.wantInMulti(messages.ErrOK, create("/a/b"))
+	d.wantInMulti(messages.ErrQuotaExceeded, set("/a", "x"), set("/a/b", "x"))
+	d.wantInMulti(messages.ErrQuotaExceeded, anyVersion(messages.OpDelete, "/a/b"), create("/a/c"))
+	d.wantInMulti(messages.ErrOK, set("/a", "x"))
+	d.wantInMulti(messages.ErrQuotaExceeded, set("/a", ""), set("/a/b", "x"))
+}
+
+func TestQuotaOfZeroBlocksOnlyGrowth(t *testing.T) {
+	d := quotaKit(t, 0, 1)
+	d.wantAll(messages.ErrQuotaExceeded, d.create("/a/b", 0))
+	d.wantAll(messages.ErrOK, d.set("/a", "x", -1))
+}
+
+func TestOnlyWritesThatAQuotaMayCountWaitForItsChange(t *testing.T) {
+	d := quotaKit(t, 1, 1)
+	d.wantAll(messages.ErrOK, d.delete(messages.QuotaPath+"/a/"+messages.QuotaStatNode, -1))
+	for op, want := range map[messages.OpCode]bool{
+		messages.OpMulti: true, messages.OpCloseSession: true,
+		messages.OpDelete: false, messages.OpSync: false, messages.OpCreateSession: false, messages.OpReconfig: false,
+	} {
+		if got := d.prep.waitsForQuota(&messages.Request{Op: op, Body: jute.AppendString(nil, "/other")}); got != want {
+			t.Errorf("%v waits: %v", op, got)
+		}
+	}
+}
+
+func TestQuotaCountsEachWriteOnceWhileTheTreeIsAhead(t *testing.T) {
+	d := quotaKit(t, 4, 100)
+	d.mustCreate("/a/b", "/a/c")
+	d.waiting = d.waiting[:1]
+	applyUnnoticed(d)
+	d.mustCreate("/a/d")
+	d.wantAll(messages.ErrQuotaExceeded, d.create("/a/e", 0))
+}

@@ -1,6 +1,7 @@
 package prep
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -62,6 +63,10 @@ func testReadmission(t *testing.T, deliver func(*prepActor, *messages.Applied)) 
 		}},
 	})
 	a.findLost()
+	a.readmit()
+	if tries != 0 {
+		t.Error("a server that does not follow is added back")
+	}
 	a.core.Followers(&messages.Followers{Servers: []messages.ServerID{1, 2, 3, 4}})
 	for range 3 {
 		a.readmit()
@@ -74,10 +79,14 @@ func testReadmission(t *testing.T, deliver func(*prepActor, *messages.Applied)) 
 	if _, member := a.core.ensemble.Members.Member(4); !member {
 		t.Fatalf("server 4 follows, and the members are %v", a.core.ensemble.Members)
 	}
+	a.readmit()
+	if len(a.readmission.lost) != 1 {
+		t.Error("the server leaves the mark before the reconfiguration is applied")
+	}
 	a.core.ensemble.changing = 0 // the reconfiguration is applied
 	before := a.core.last
 	deliver(a, &messages.Applied{Zxid: 1})
-	if a.core.last == before || len(a.readmission.lost) != 0 {
+	if a.core.last == before || len(a.readmission.lost) != 0 || slices.Contains(a.readmission.mark.Lost, deskJoiner) {
 		t.Errorf("%d are still missed", len(a.readmission.lost))
 	}
 }

@@ -116,3 +116,79 @@ func TestPrepTakesNoMoreThanCanBeApplied(t *testing.T) {
 		t.Errorf("%d bytes are said to be in flight", d.prep.inFlight.bytes)
 	}
 }
+
+func TestCloseKeepsANodeThatHasReplacedItsEphemeral(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{})
+	d.wantAll(messages.ErrOK, d.create("/a", stage.FlagEphemeral))
+	d.apply()
+	d.wantAll(messages.ErrOK, d.delete("/a", -1), d.create("/a", 0), d.code(messages.OpCloseSession, nil))
+	if paths := d.waiting[2].Body.(*messages.CloseSessionTxn).Paths; len(paths) != 0 {
+		t.Errorf("the end of the session deletes %q", paths)
+	}
+}
+
+func TestNextPartOfACloseWaitsForThePreviousOne(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{MaxEnded: 1})
+	d.wantAll(messages.ErrOK, d.create("/a", stage.FlagEphemeral), d.create("/b", stage.FlagEphemeral), d.code(messages.OpCloseSession, nil))
+	for _, want := range []int{2, 1, 0} {
+		d.prep.EndSessions(d.tree, d.now)
+		d.flush()
+		d.applyWaiting()
+		if left, _ := d.tree.EphemeralUse(kitSession); left != want {
+			t.Fatalf("%d ephemerals are left, want %d", left, want)
+		}
+	}
+}
+
+func TestLeaderExpiresTheSessionOfAnotherServer(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{})
+	d.prep.Lead(1)
+	d.prep.owners.move(&messages.SessionOwnership{Session: kitSession, Server: 2})
+	d.wantAll(messages.ErrSessionMoved, d.code(messages.OpCloseSession, nil))
+	d.wantAll(messages.ErrOK, d.codeOf(messages.Request{Session: kitSession, Op: messages.OpCloseSession}))
+}
+
+func TestLeaderKnowsTheLastPendingWriteOfEachSession(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{})
+	d.prep.Lead(1)
+	body := actortest.CreateRequest("/a", actortest.OpenACL(), stage.FlagSequential)
+	for _, id := range []messages.SessionID{1, 2, 3, 2, 2} {
+		d.wantAll(messages.ErrOK, d.codeOf(messages.Request{Conn: 1, Session: id, Local: true, Op: messages.OpCreate, Body: body}))
+	}
+	d.waiting = d.waiting[:1]
+	d.applyWaiting()
+	for id, want := range map[messages.SessionID]uint32{1: 0, 2: 5, 3: 3} {
+		if got := d.prep.lastWrites.of(id); got.Counter() != want {
+			t.Errorf("a reconnect of session %v waits for %v, want write %d", id, got, want)
+		}
+	}
+}
+
+func TestWriteOfALinearizableSessionIsNotTakenForARead(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{})
+	body := actortest.CreateRequest("/a", actortest.OpenACL(), 0)
+	d.wantAll(messages.ErrOK, d.codeOf(messages.Request{Conn: 1, Fresh: true, Op: messages.OpCreate, Body: body}))
+}
+
+func TestEphemeralsOfASessionAreLimited(t *testing.T) {
+	for _, o := range []stage.PrepOptions{{MaxEphemerals: 2}, {MaxEphemeralBytes: 4}} {
+		d := newKit(t, o)
+		d.wantAll(messages.ErrOK, d.create("/a", stage.FlagEphemeral), d.create("/b", stage.FlagEphemeral))
+		d.wantAll(messages.ErrBadArguments, d.create("/c", stage.FlagEphemeral))
+		d.wantAll(messages.ErrOK, d.delete("/a", -1), d.create("/c", stage.FlagEphemeral))
+	}
+}
+
+func TestRejectionsReturnToTheirOwnServers(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{})
+	d.prep.Lead(1)
+	var requests []messages.Request
+	for _, origin := range []messages.ServerID{2, 3, 2} {
+		requests = append(requests, messages.Request{Origin: origin, Op: messages.OpDelete})
+	}
+	d.prep.Validate(d.tree, requests, d.now)
+	sent := actortest.Sent[*messages.RemoteCompletions](d.prep.Flush(), messages.SlotNext)
+	if len(sent) != 2 || sent[0].Server != 2 || len(sent[0].Items) != 2 || sent[1].Server != 3 {
+		t.Errorf("prep sends %+v", sent)
+	}
+}

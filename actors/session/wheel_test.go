@@ -1,6 +1,7 @@
 package session
 
 import (
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -93,4 +94,35 @@ func TestWheelProperty(t *testing.T) {
 			t.Fatalf("the wheel knows %d sessions, %d are alive", w.Len(), len(live))
 		}
 	})
+}
+
+func TestWheelExpiresEachBucketOnceAndInOrder(t *testing.T) {
+	w := NewWheel(1000, 0)
+	w.Open(1, 2000, 0)
+	w.Open(2, 1000, 0)
+	if b := w.Report().Buckets; len(b) != 2 || b[0].Deadline != 2000 || !slices.Equal(b[0].Sessions, []messages.SessionID{2}) {
+		t.Errorf("the report lists %+v", b)
+	}
+	if due := w.Tick(3000); !slices.Equal(due, []int64{2, 3}) {
+		t.Errorf("a tick that is two ticks late expires the buckets %v", due)
+	}
+	if due := w.Tick(4000); due != nil {
+		t.Errorf("the buckets %v expire again", due)
+	}
+	if wait := w.NextTick(4300); wait != 700 {
+		t.Errorf("the next tick is in %d ms", wait)
+	}
+}
+
+func TestWheelPostponesUpToTheLimit(t *testing.T) {
+	w := NewWheel(1000, 0)
+	w.Open(1, 1000, 0)
+	for i, want := range []bool{false, true, true, true, false} {
+		now := int64(i+1) * 1000
+		_, moved := w.postpone(now)
+		w.Tick(now)
+		if moved != want || w.Alive(1) != (now < 5000) {
+			t.Errorf("at %d ms: postponed %v, alive %v", now, moved, w.Alive(1))
+		}
+	}
 }

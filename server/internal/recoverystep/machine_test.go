@@ -11,6 +11,7 @@ import (
 
 func TestRetries(t *testing.T) {
 	passes, refused := Verdict{Chosen: Member{Self: true}}, errors.New("refused")
+	fences := Verdict{Doubters: []Member{{ID: 2}}}
 	for name, c := range map[string]struct {
 		stored bool
 		inputs []any // a Verdict, an error or nil
@@ -25,6 +26,9 @@ func TestRetries(t *testing.T) {
 			true, []any{passes, passes, refused, passes, passes, cluster.ErrOrderOutdated},
 			[]Step{Delayed, Execute, Delayed, Delayed, Execute, Failed},
 		},
+		"a fence precedes the order":     {false, []any{fences, nil, nil}, []Step{Fence, Forward, Done}},
+		"a failed fence is not skipped":  {false, []any{fences, cluster.ErrNotLooking}, []Step{Fence, Failed}},
+		"an obstacle withdraws an order": {true, []any{Verdict{Obstacle: refused}}, []Step{Failed}},
 		"a port stays closed": {
 			true, slices.Repeat([]any{Verdict{Obstacle: refused, Starting: true}}, startupChecks+1),
 			append(slices.Repeat([]Step{Delayed}, startupChecks), Failed),
