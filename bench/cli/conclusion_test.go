@@ -208,3 +208,17 @@ func TestDiagnosisLeavesTheLastConnection(t *testing.T) {
 		}
 	}
 }
+
+// The proxy keeps the server from recognizing the local user, who therefore has no role.
+func TestConclusionNamesTheMissingRole(t *testing.T) {
+	t.Parallel()
+	proxy := servertest.NewProxy(t, servertest.Standalone(t).Address())
+	proxy.Slow(plantedDelay)
+	servertest.Await(t, "the advice names the role", func() error { // An overloaded machine is a limit too.
+		out, err := execute(strings.Fields("write -c 1 --keys 1 --find-rate max=1us --rate 1 -d 600ms -q -s " + proxy.Address())...)
+		if !strings.Contains(out, "with the role viewer") || !strings.Contains(out, "Mbit/s") {
+			return errors.Join(err, errors.New(out))
+		}
+		return nil
+	})
+}

@@ -5,9 +5,7 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,8 +49,8 @@ func (f *flags) watch(ctx context.Context) *bottleneck.Watcher {
 	if f.goal != "" && f.cfg.Warmup >= bottleneck.MinRun { // the steps of a search have their bottlenecks, however short they are
 		w.Delay = 0
 	}
-	if e, ok := errors.AsType[*adminport.Error](err); ok && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden) {
-		w.Missing = "Repeat the run as a user with the role viewer, which adds the servers' diagnosis."
+	if bottleneck.Denied(err) {
+		w.Missing = bottleneck.NeedsRole
 	}
 	w.Ports = ports
 	return w

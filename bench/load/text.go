@@ -55,7 +55,7 @@ func (r *Result) Notes() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s replies in %.3f s, %s\n", r.Scenario, figure.Count(float64(r.Answers)), r.Seconds, r.errorCounts())
 	if r.SentPerSecond+r.ReceivedPerSecond > 0 {
-		fmt.Fprintf(&b, "%s: %s\n", r.Scenario, summary.Traffic(r.SentPerSecond, r.ReceivedPerSecond))
+		fmt.Fprintf(&b, "%s: requests and replies: %s\n", r.Scenario, summary.Traffic(r.SentPerSecond, r.ReceivedPerSecond))
 	}
 	if used := r.resources(); used != "" {
 		fmt.Fprintf(&b, "%s: %s\n", r.Scenario, used)

@@ -79,6 +79,8 @@ type Bottleneck struct {
 	// Cause is stage (slow), stuck, disk, followers, leader (a learner waits for its leader), limit (a client limit) or cpu.
 	Cause  string `json:"cause"`
 	Reason string `json:"reason"` // one sentence
+	// DelayUs is how long it delays a request that passes it, or 0 if that is unknown.
+	DelayUs int64 `json:"delay_us,omitempty"`
 	// Paused distinguishes a process that did not run from a saturated one. Both have the cause cpu.
 	Paused bool `json:"paused,omitempty"`
 	// Member is another member whose actors show more about the cause, or 0.

@@ -99,6 +99,7 @@ func (w actorWindow) bottleneck(nodes []ActorNode) *Bottleneck {
 		return nil
 	}
 	worst := slices.MaxFunc(suspects, func(a, b *suspect) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.delay, b.delay)) })
+	worst.DelayUs = worst.delay.Microseconds()
 	worst.Paused = worst.rank == rankPaused
 	return &worst.Bottleneck
 }

@@ -60,19 +60,21 @@ func conclude(r *load.Result, d diagnoses, missed bool) *load.Conclusion {
 	a.suspectServers()
 	a.suspectNetwork()
 	a.suspectGenerator()
-	if r.Wrong > 0 || (r.Refused > 0 && !r.ErrorsAllowed) {
-		a.suspectErrors(rankErrors)
-	} else if r.Lost > 0 && a.highest() < rankSilence {
-		a.suspectErrors(rankSilence)
+	// Lost requests are the cause, unless they follow from a long delay.
+	delayed := a.highest() >= rankDelay || r.Evidence.SilentSeconds >= 1 || r.Evidence.GeneratorPausedSeconds >= 1
+	if r.Wrong > 0 || (!r.ErrorsAllowed && (r.Refused > 0 || (r.Lost > 0 && !delayed))) {
+		a.add(rankErrors, "errors", "failed requests", fmt.Sprintf("Errors: %d refused, %d lost, %d wrong.", r.Refused, r.Lost, r.Wrong),
+			"Remove the cause that the error messages name, and repeat the run.")
 	}
 	lead, highest := "The run was limited by ", a.highest()
 	a.suspects = slices.DeleteFunc(a.suspects, func(s suspect) bool { return s.rank < highest })
-	switch {
-	case r.Evidence.Paced && !a.missed && highest < rankSilence && (highest == 0 || a.total.P50US < slowUS):
+	onSchedule := r.Evidence.Paced && !a.missed
+	if onSchedule && highest < rankSilence && !a.slow() {
 		a.suspects = []suspect{a.schedule()}
-	case r.Evidence.Paced && !a.missed:
+	} else if onSchedule {
 		lead = "The run kept its schedule, but requests were delayed by "
-	case highest == 0:
+	}
+	if len(a.suspects) == 0 {
 		a.suspectByElimination()
 	}
 	c := &load.Conclusion{}
@@ -88,8 +90,8 @@ func conclude(r *load.Result, d diagnoses, missed bool) *load.Conclusion {
 		c.Text += "; the evidence cannot separate them"
 	}
 	c.Text += "."
-	c.Evidence = strings.TrimSpace(strings.Join(evidence, " "))
-	c.Next = strings.TrimSpace(strings.Join(next, " "))
+	c.Evidence = joinSentences(evidence)
+	c.Next = joinSentences(next)
 	return c
 }
 
@@ -122,52 +124,66 @@ func (a *analysis) notablePause(seconds float64) bool {
 	return (delayedSchedule || a.notable(seconds/a.Seconds)) && seconds*1e6 >= a.total.P99US/2
 }
 
+// slow reports whether the latencies are too high for healthy servers nearby.
+func (a *analysis) slow() bool { return a.total.P50US >= slowUS || a.total.P99US >= 10*slowUS }
+
 func (a *analysis) schedule() suspect {
-	next := "Raise the load to find the servers' limit."
+	next := a.moreLoad()
 	if a.Rate > 0 {
 		next = "Find the highest rate with --find-rate p99=10ms, or with your own goal."
 	}
 	return suspect{cause: "schedule", subject: "its own schedule", evidence: "The servers kept up with the load.", next: next}
 }
 
-func (a *analysis) suspectErrors(r rank) {
-	a.add(r, "errors", "failed requests", fmt.Sprintf("Errors: %d refused, %d lost, %d wrong.", a.Refused, a.Lost, a.Wrong),
-		"Remove the cause that the error messages name, and repeat the run.")
-}
-
 // suspectByElimination concludes a run in which nothing was found to be slow or saturated.
 func (a *analysis) suspectByElimination() {
-	facts := fmt.Sprintf("The generator was busy %s of the time, the median request took %s, and ", percent(a.Evidence.GeneratorBusy),
-		figure.US(a.total.P50US))
+	facts := fmt.Sprintf("The generator was busy %s of the time, the median request took %s and the slowest %s, and ",
+		percent(a.Evidence.GeneratorBusy), figure.US(a.total.P50US), figure.US(a.total.MaxUS))
+	const waiting = "its clients, which wait for their replies"
 	const healthy = "no server reports a slow or saturated part."
 	switch {
 	case !a.diagnosed():
 		a.add(0, load.LimitServer, "the server", facts+"a server gave no diagnosis.", a.missing)
 		a.add(0, "network", "the network", a.traffic(), "")
-	case a.total.P50US >= slowUS || a.RateErr() != nil || a.mostlyOutside():
+		if !a.Evidence.Paced && !a.slow() {
+			a.add(0, load.LimitWindow, waiting, "", a.moreLoad())
+		}
+	case a.slow() || a.RateErr() != nil || a.mostlyOutside():
 		a.add(0, "network", "the network", facts+healthy, "Repeat the run on a server's machine: a better result points to the network.")
 		a.add(0, load.LimitServer, "a queue in the server", a.traffic(), "")
 	case a.missed:
-		a.add(0, "latency", "the ordinary latency of its requests", facts+healthy,
+		a.add(0, "latency", "the latency of its requests, in which no part stands out", facts+healthy,
 			"Relax the goal, or run `troupe trace --actors` during the load to see where requests spend their time.")
 	default:
-		a.add(0, load.LimitWindow, "its clients, which wait for their replies", facts+healthy, a.moreLoad())
+		a.add(0, load.LimitWindow, waiting, facts+healthy, a.moreLoad())
 	}
 }
 
 // moreLoad returns the advice for a load that keeps too few requests outstanding.
 func (a *analysis) moreLoad() string {
-	switch {
-	case a.Workload != "":
+	if a.Workload != "" {
 		return "Raise `window` or the number of clients in the workload."
-	case a.Scenario == "replay":
-		return "Raise --copies."
 	}
-	return "For a higher rate, raise -c or -w if the scenario has them."
+	switch a.Scenario {
+	case "replay":
+		return "For more load, raise --speed or --copies."
+	case "idle", "churn", "queue":
+		return "For more load, raise -c."
+	case "lock", "barrier", "storm":
+		return "Each round waits for a write, so run `troupe bench latency` to see where a write spends its time."
+	}
+	if a.Sessions*a.Window == 1 { // the scenario lone has neither flag
+		return "For a higher rate, use more clients, as in `troupe bench " + a.Scenario + " -c 8 -w 32`."
+	}
+	return "For a higher rate, raise -c or -w."
 }
 
 func (a *analysis) traffic() string {
 	return "The generator " + summary.Traffic(a.SentPerSecond, a.ReceivedPerSecond) + "."
+}
+
+func joinSentences(list []string) string {
+	return strings.Join(slices.DeleteFunc(list, func(s string) bool { return s == "" }), " ")
 }
 
 func percent(share float64) string { return fmt.Sprintf("%.0f%%", 100*min(share, 1)) }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 // serverCauses translates the diagnoses of a server.
 var serverCauses = map[string]suspect{
 	"paused": {rank: rankPaused, subject: "pauses of a server", next: "Raise that server's CPU quota, or move other work off its machine."},
-	"disk":   {rank: rankDelay, subject: "a server's disk", next: "Repeat the run on servers whose transaction log has a faster disk."},
+	"disk":   {rank: rankDelay, subject: "a server's disk", next: "Use servers with a faster disk, or send more writes concurrently."},
 	"stage":  {rank: rankDelay, subject: "a slow stage", next: "Speed up that stage; `troupe trace --actors` shows its time per request."},
 	"stuck":  {rank: rankDelay, subject: "a stuck actor", next: "Read that server's log, and run `troupe status --actors`."},
 	"limit":  {rank: rankDelay, subject: "a client limit", next: "Run `troupe limit list`, and check whether a limit should cover this load."},
@@ -73,6 +74,13 @@ func (a *analysis) suspectServers() {
 
 // applies reports whether a diagnosis can explain this load. A server also reports what delays its other clients.
 func (a *analysis) applies(d diagnosis, limits []limit) bool {
+	slowest := a.total.P99US
+	if a.missed {
+		slowest = a.total.MaxUS
+	}
+	if slowest < d.DelayUS*0.8 && a.Lost == 0 && d.Cause != "cpu" {
+		return false
+	}
 	switch d.Cause {
 	case "disk", "followers", "leader":
 		writes := func(l figure.Latency) bool {
@@ -80,7 +88,7 @@ func (a *analysis) applies(d diagnosis, limits []limit) bool {
 		}
 		return len(a.Latency) == 0 || slices.ContainsFunc(a.Latency, writes)
 	case "limit":
-		return a.nearLimit(limits) || a.total.P99US >= slowUS
+		return (a.nearLimit(limits) && !a.Evidence.Paced) || a.total.P99US >= slowUS
 	}
 	return d.Cause != causeNone && !d.background
 }
@@ -110,7 +118,7 @@ func (a *analysis) suspectNetwork() {
 	case e.RoundTripUS >= max(minDistanceUS, median/2):
 		a.add(rankSetting, "network", "the round trip of the network",
 			fmt.Sprintf("The median request took %s, and the network alone needs %s.", figure.US(median), figure.US(e.RoundTripUS)),
-			"Run the generator closer to the servers.")
+			"Run the generator closer to the servers, or keep more requests outstanding.")
 	case e.InTransit >= 0.5 && median >= minTransitUS:
 		a.add(rankDelay, "network", bandwidth,
 			fmt.Sprintf("The network held up data in %s of the waits for a reply. %s", percent(e.InTransit), a.traffic()), next)
@@ -138,7 +146,7 @@ func (a *analysis) insideUS() (slowest float64) {
 
 // mostlyOutside reports whether requests spent much time between the generator and the servers.
 func (a *analysis) mostlyOutside() bool {
-	return a.total.P50US >= minTransitUS && a.insideUS() < a.total.P50US/4
+	return a.total.P50US-a.insideUS() >= max(minTransitUS, a.total.P50US/2)
 }
 
 // suspectGenerator adds the generator's settings, its threads and its machine. It must follow suspectServers.
@@ -157,7 +165,7 @@ func (a *analysis) suspectGenerator() {
 	case o.LimitedBy == load.LimitWindow:
 		evidence := "Requests that were due waited for a free slot."
 		if !o.Workload {
-			evidence += fmt.Sprintf(" -w %d allows only %d outstanding requests.", a.Window, a.Window*a.Sessions)
+			evidence += fmt.Sprintf(" -w %d allows only %s.", a.Window, messages.Plural(a.Window*a.Sessions, "outstanding request"))
 		}
 		a.add(rankSetting, o.LimitedBy, "its window", evidence, sentence(o.Remedy(o.LimitedBy)))
 	case o.LimitedBy == load.LimitKeys:
@@ -186,4 +194,7 @@ func (a *analysis) suspectMachine() {
 		evidence += fmt.Sprintf(" Other processes took %.1f cores.", a.ForeignCores)
 	}
 	a.add(r, "machine", "this machine's CPUs, which "+users, evidence, next)
+	if r == rankLast && !a.diagnosed() {
+		a.add(r, load.LimitServer, "another part of a server", "A server gave no diagnosis.", a.missing)
+	}
 }

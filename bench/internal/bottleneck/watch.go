@@ -21,6 +21,8 @@ const (
 	pollInterval, requestTimeout = time.Second, 5 * time.Second
 	// MinRun is the length below which a measurement is not worth the second that a server needs for its diagnosis.
 	MinRun = 250 * time.Millisecond
+	// NeedsRole is the advice after a denied request.
+	NeedsRole = "Repeat the run as a user with the role viewer, which adds the servers' diagnosis."
 )
 
 // Watcher collects the servers' diagnoses of consecutive measurements. Its methods must be called from one goroutine.
@@ -51,7 +53,8 @@ type diagnoses struct {
 type server struct {
 	polls  []diagnosis
 	limits []limit // at the end of the measurement
-	failed bool    // it has stopped responding
+	denied bool
+	failed bool // it has stopped responding
 }
 
 func (s server) responded() bool { return len(s.polls) > 0 && !s.failed }
@@ -59,6 +62,7 @@ func (s server) responded() bool { return len(s.polls) > 0 && !s.failed }
 type diagnosis struct {
 	load.Bottleneck
 	Node       string
+	DelayUS    float64 `json:"delay_us"`
 	Paused     bool
 	latencyUS  float64 // the mean time of a request inside the server; infinite if it is unknown
 	background bool    // no client waits for the node
@@ -118,6 +122,15 @@ func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}
 		all.Go(func() { w.poll(ctx, &d.servers[i], port, began, ended) })
 	}
 	all.Wait()
+	if slices.ContainsFunc(d.servers, func(s server) bool { return s.denied }) {
+		d.missing = NeedsRole
+	}
+}
+
+// Denied reports whether a request has failed for lack of a role.
+func Denied(err error) bool {
+	e, ok := errors.AsType[*adminport.Error](err)
+	return ok && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden)
 }
 
 // wait reports whether the time has passed before the end of the measurement.
@@ -140,7 +153,8 @@ func (w *Watcher) poll(ctx context.Context, s *server, port *adminport.Port, beg
 	for running := true; running; {
 		err := s.fetch(ctx, port, time.Since(began))
 		s.failed = err != nil && ctx.Err() == nil
-		if denied, ok := errors.AsType[*adminport.Error](err); ok && denied.Status < http.StatusInternalServerError {
+		s.denied = Denied(err)
+		if s.denied {
 			return
 		}
 		disconnect()

@@ -3,6 +3,7 @@
 package findrate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,6 +56,12 @@ func (r *Report) Summary() []string {
 	default:
 		add("no rate meets %s, down to %s operations per second; if no request failed, relax the goal, or raise --duration so that "+
 			"lower rates yield enough samples", r.Goal, figure.Value(r.RejectedRate))
+	}
+	for _, s := range slices.Backward(r.Steps) {
+		if s.Rate == cmp.Or(r.Rate, r.RejectedRate) {
+			add("at that rate, the generator %s", summary.Traffic(s.Result.SentPerSecond, s.Result.ReceivedPerSecond))
+			break
+		}
 	}
 	return lines
 }

@@ -145,7 +145,7 @@ func combine(parts []*load.Result) *load.Result {
 			m.ReceivedPerSecond += r.ReceivedPerSecond * r.Seconds / cmp.Or(m.Seconds, 1)
 		}
 		m.Conclusion = load.ConclusionOf(parts)
-		m.Conclusion.Evidence = "From the slowest or first failed generator: " + m.Conclusion.Evidence
+		m.Conclusion.Evidence += " This describes the first generator that failed, or else the slowest."
 	}
 	m.Series = mergeSeries(parts, total)
 	addUsage(m, parts)
