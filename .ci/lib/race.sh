@@ -14,7 +14,7 @@ server/e2e actors/internal/failover server/admin/access server/admin/command ser
 server server/backup server/internal/feature server/internal/lineage server/join server/members server/restore
 server/client/internal/e2e server/client/clienttest
 server/client/internal/recipetest server/client/recipes
-actors/custom actors/stagetest
+actors/custom/internal/e2e actors/stagetest
 actors/security/tlsconfig actors/security/tlsconfig/certtest
 server/bucket server/servertest/buckettest
 cluster/link cluster/link/linktest

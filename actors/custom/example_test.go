@@ -28,14 +28,7 @@ func ExampleStageFunc() {
 		},
 	}
 
-	server := startServer(maxSize) // in a test, use stagetest.New
-	defer server.Stop()
-	client := server.Connect()
-	fmt.Println(client.Create("/short", "12345") == messages.ErrOK)
-	fmt.Println(client.Create("/long", "123456") == messages.ErrBadArguments)
-	// Output:
-	// true
-	// true
+	serve(maxSize) // cmd.Main in a program, or stagetest.New in a test
 }
 
 // An actor that hands each item to a child. The child panics on one path, which fails only that request.
@@ -65,14 +58,7 @@ func ExampleBatch() {
 		},
 	}
 
-	server := startServer(pool) // in a test, use stagetest.New
-	defer server.Stop()
-	client := server.Connect()
-	fmt.Println(client.Create("/bug", "") == messages.ErrSystemError)
-	fmt.Println(client.Create("/next", "") == messages.ErrOK)
-	// Output:
-	// true
-	// true
+	serve(pool) // cmd.Main in a program, or stagetest.New in a test
 }
 
 // An actor that reports the number of committed transactions once a minute.
@@ -97,13 +83,7 @@ func ExampleEnv_SendAfter() {
 		},
 	}
 
-	server := startServer(counter) // in a test, use stagetest.New
-	defer server.Stop()
-	client := server.Connect() // opening the session is a transaction
-	client.Create("/a", "")
-	client.Hangup()
-	server.Pass(90 * time.Second) // so is its expiry
-	// Output: 3 transactions
+	serve(counter) // cmd.Main in a program, or stagetest.New in a test
 }
 
 // One actor tells another which nodes clients read.
@@ -139,8 +119,8 @@ func ExampleEnv_Send() {
 		},
 	}
 
-	server := startServer(reads, index) // in a test, use stagetest.New
-	defer server.Stop()
-	server.Connect().Get("/zookeeper")
-	// Output: read /zookeeper
+	serve(reads, index) // cmd.Main in a program, or stagetest.New in a test
 }
+
+// serve stands in for a server. The package internal/e2e runs copies of these examples.
+func serve(...custom.Spec) {}

@@ -127,8 +127,8 @@ func DefaultPolicy() *Policy {
 		LineRunes: 140, FileLines: 600, FileReason: 400,
 
 		Exceptions: []Exception{
-			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},
-			{"protoactor", "actors/custom/actor_library_scenarios_test.go", "it compares the whole library with its behavior in a stage"},
+			{"protoactor", "actors/custom/internal/e2e/actor_api_test.go", "it tests that stages can use the library's routers"},
+			{"protoactor", "actors/custom/internal/e2e/actor_library_scenarios_test.go", "it tests the whole library in a stage"},
 			{"protoactor", "actors/internal/family/memory_test.go", "it tests that a stopped router releases its routees"},
 			{"future", "actors/internal/family/router.go", "only tests wait there, for an actor that the library runs on its own goroutine"},
 			{"mutex", "actors/final/lists.go", "direct reads use the cache on connection loops, and cannot wait for a message"},

@@ -1,4 +1,4 @@
-package custom_test
+package e2e_test
 
 import (
 	"errors"
@@ -134,7 +134,7 @@ func TestManualShowsTheTestedQuota(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../cmd/troupe/manual/custom-actors.md")
+	page, err := os.ReadFile("../../../../cmd/troupe/manual/custom-actors.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,12 +1,14 @@
-package custom_test
+package e2e_test
 
 import (
 	"context"
 	"errors"
+	"reflect"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stagetest"
 )
 
@@ -18,7 +20,8 @@ func TestFailedServiceDoesNotRestartDuringShutdown(t *testing.T) {
 	s.Settle()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	custom.StopServices(ctx, custom.RuntimeOf(instances[0]))
+	runtime := reflect.ValueOf(instances[0]).Elem().FieldByName("env").Elem().FieldByName("Runtime") // the API hides it from stages
+	custom.StopServices(ctx, (*engine.Runtime)(runtime.UnsafePointer()))
 	s.Pass(time.Minute)
 	if len(instances) != 1 {
 		t.Errorf("%d instances have started, want 1", len(instances))

@@ -1,4 +1,4 @@
-package custom_test
+package e2e_test
 
 import (
 	"bytes"
@@ -231,7 +231,7 @@ func TestABatchFromATimerOrAnotherStageCannotHurtTheServer(t *testing.T) {
 		s.Settle()
 	}
 	send(messageBatch{"a", "b"})
-	if want := []string{"*actor.Started", "a", "b", "custom_test.messageBatch"}; !slices.Equal(got, want) {
+	if want := []string{"*actor.Started", "a", "b", "e2e_test.messageBatch"}; !slices.Equal(got, want) {
 		t.Errorf("received %q, want %q", got, want)
 	}
 	send(brokenBatch{})
