@@ -1,4 +1,4 @@
-package proposal
+package proposal_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/proposal"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -34,7 +35,7 @@ func TestLogWaitsForMembers(t *testing.T) {
 		Runtime: &engine.Runtime{World: engine.World{}, System: system, Metrics: &engine.Metrics{}},
 		Links:   stage.Links{Member: place("leader"), Sync: place("log")},
 	}
-	stage := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return NewStage(env) }, inline))
+	stage := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return proposal.NewStage(env) }, inline))
 	send := func(msg any, want ...string) {
 		t.Helper()
 		got = nil
@@ -45,7 +46,9 @@ func TestLogWaitsForMembers(t *testing.T) {
 	batch := func(op messages.OpCode, counter uint32) *messages.Proposals {
 		return &messages.Proposals{Items: []messages.Proposal{{Header: messages.TxnHeader{Op: op, Zxid: messages.MakeZxid(1, counter)}}}}
 	}
-	kept := func(counter uint32) MembersKept { return MembersKept{Version: messages.MakeZxid(1, counter)} }
+	kept := func(counter uint32) proposal.MembersKept {
+		return proposal.MembersKept{Version: messages.MakeZxid(1, counter)}
+	}
 	send(batch(messages.OpCreate, 1), "leader 1", "log 1")
 	send(batch(messages.OpReconfig, 2), "leader 2")
 	send(batch(messages.OpCreate, 3), "leader 3")

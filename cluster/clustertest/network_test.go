@@ -1,4 +1,4 @@
-package clustertest
+package clustertest_test
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/clustertest"
 )
 
 // rig is a network with a client that has dialled a server.
@@ -15,7 +16,7 @@ type rig struct {
 	t              *testing.T
 	steps          *actortest.Steps
 	clock          *actortest.Clock
-	net            *Network
+	net            *clustertest.Network
 	client, server engine.Transport
 	dialErr        error
 	atClient       side
@@ -39,7 +40,7 @@ func (s *side) hear(chunk []byte, err error) {
 
 func newRig(t *testing.T, seed uint64) *rig {
 	r := &rig{t: t, steps: actortest.NewSeeded(seed), clock: actortest.NewClock()}
-	r.net = NewNetwork(r.steps, r.clock, seed)
+	r.net = clustertest.NewNetwork(r.steps, r.clock, seed)
 	r.listen()
 	return r
 }

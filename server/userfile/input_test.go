@@ -1,4 +1,4 @@
-package userfile
+package userfile_test
 
 import (
 	"bytes"
@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 const export = `{"format":"troupe-export/1"}` + "\n"
@@ -39,12 +41,12 @@ func newFIFO(t *testing.T) string {
 }
 
 // sources returns a file, a FIFO and standard input with the same contents.
-func sources(t *testing.T, text string) []Source {
+func sources(t *testing.T, text string) []userfile.Source {
 	t.Helper()
 	file, fifo := filepath.Join(t.TempDir(), "file"), newFIFO(t)
 	must(t, os.WriteFile(file, []byte(text), 0o600))
 	go func() { _ = os.WriteFile(fifo, []byte(text), 0o600) }() // fails if the reader rejects the input early
-	return []Source{
+	return []userfile.Source{
 		{Name: file}, {Name: fifo}, {Name: "-", Stdin: strings.NewReader(text)}, {Name: "/dev/stdin", Stdin: strings.NewReader(text)},
 	}
 }
@@ -54,7 +56,7 @@ func TestInputCanBeReadTwice(t *testing.T) {
 	all, temp := append(sources(t, text), sources(t, zipped(t, text))...), t.TempDir()
 	t.Setenv("TMPDIR", temp)
 	for _, s := range all {
-		in, err := s.Open(t.Context(), Export)
+		in, err := s.Open(t.Context(), userfile.Export)
 		must(t, err)
 		for range 2 {
 			if got, err := io.ReadAll(in.Reader(t.Context())); err != nil || string(got) != text {
@@ -82,12 +84,13 @@ func TestInputErrors(t *testing.T) {
 		{zipped(t, "\x00\x00"), "is not a subtree export"},
 	} {
 		for _, s := range sources(t, c.text) {
-			if _, err := s.Open(t.Context(), Export); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := s.Open(t.Context(), userfile.Export); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%q from %s: %v, want %q", c.text, s.Name, err, c.want)
 			}
 		}
 	}
-	if _, err := (Source{Name: t.TempDir()}).Open(t.Context(), Export); err == nil || !strings.Contains(err.Error(), "is a directory") {
+	directory := userfile.Source{Name: t.TempDir()}
+	if _, err := directory.Open(t.Context(), userfile.Export); err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Errorf("a directory: %v", err)
 	}
 }
@@ -100,7 +103,7 @@ func TestValuesAreExact(t *testing.T) {
 			}
 		}
 	}
-	if _, err := (Source{Name: "/dev/zero"}).ReadAll(t.Context(), 100); err == nil || !strings.Contains(err.Error(), "larger") {
+	if _, err := (userfile.Source{Name: "/dev/zero"}).ReadAll(t.Context(), 100); err == nil || !strings.Contains(err.Error(), "larger") {
 		t.Errorf("endless input: %v", err)
 	}
 }
@@ -113,8 +116,8 @@ func TestCancelInterruptsInput(t *testing.T) {
 		_, _ = w.Write([]byte(export))
 		cancel()
 	}()
-	for _, s := range []Source{{Name: "-", Stdin: r}, {Name: newFIFO(t)}} {
-		if _, err := s.Open(ctx, Export); !errors.Is(err, context.Canceled) {
+	for _, s := range []userfile.Source{{Name: "-", Stdin: r}, {Name: newFIFO(t)}} {
+		if _, err := s.Open(ctx, userfile.Export); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: %v", s.Name, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package userfile
+package userfile_test
 
 import (
 	"context"
@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 func writing(text string) func(io.Writer) error {
@@ -36,21 +38,22 @@ func expectFiles(t *testing.T, dir string, want map[string]string) {
 
 func TestExistingFile(t *testing.T) {
 	for _, c := range []struct {
-		policy     Policy
+		policy     userfile.Policy
 		old        string
 		mode       os.FileMode
 		said, left string
 	}{
-		{Refuse, export, 0o600, "may be the only copy", export},
-		{Refuse, "", 0o600, "", "new"},
-		{Refresh, export, 0o600, "replaced", "new"},
-		{Refresh, export, 0o400, "write-protected", export},
-		{Refresh, "TRPEBKP\n", 0o600, "is a backup, not a subtree export", "TRPEBKP\n"},
-		{KeepNumbered, "notes", 0o600, "is a text file", "notes"},
-		{Overwrite, "notes", 0o400, "replaced", "new"},
+		{userfile.Refuse, export, 0o600, "may be the only copy", export},
+		{userfile.Refuse, "", 0o600, "", "new"},
+		{userfile.Refresh, export, 0o600, "replaced", "new"},
+		{userfile.Refresh, export, 0o400, "write-protected", export},
+		{userfile.Refresh, "TRPEBKP\n", 0o600, "is a backup, not a subtree export", "TRPEBKP\n"},
+		{userfile.KeepNumbered, "notes", 0o600, "is a text file", "notes"},
+		{userfile.Overwrite, "notes", 0o400, "replaced", "new"},
 	} {
 		dir, said := t.TempDir(), ""
-		target := Target{Name: filepath.Join(dir, "f"), Kind: Export, Mode: 0o600, Existing: c.policy, Notify: func(s string) { said = s }}
+		target := userfile.Target{Name: filepath.Join(dir, "f"), Kind: userfile.Export, Mode: 0o600, Existing: c.policy}
+		target.Notify = func(s string) { said = s }
 		must(t, os.WriteFile(target.Name, []byte(c.old), c.mode))
 		checked := target.Check()
 		err := target.Write(t.Context(), writing("new"))
@@ -66,7 +69,7 @@ func TestExistingFile(t *testing.T) {
 
 func TestKeepNumbered(t *testing.T) {
 	dir := t.TempDir()
-	target := Target{Name: filepath.Join(dir, "f"), Kind: JSON, Mode: 0o600, Existing: KeepNumbered}
+	target := userfile.Target{Name: filepath.Join(dir, "f"), Kind: userfile.JSON, Mode: 0o600, Existing: userfile.KeepNumbered}
 	for _, text := range []string{"[1]", "[2]", "[3]"} {
 		must(t, target.Write(t.Context(), writing(text)))
 	}
@@ -76,9 +79,9 @@ func TestKeepNumbered(t *testing.T) {
 // TestFailedWriteKeepsFile also covers a file that another process creates during the write.
 func TestFailedWriteKeepsFile(t *testing.T) {
 	dir := t.TempDir()
-	target := Target{Name: filepath.Join(dir, "f"), Mode: 0o600}
+	target := userfile.Target{Name: filepath.Join(dir, "f"), Mode: 0o600}
 	raced := target.Write(t.Context(), func(io.Writer) error { return os.WriteFile(target.Name, []byte("old"), 0o600) })
-	target.Existing = Overwrite
+	target.Existing = userfile.Overwrite
 	failed := target.Write(t.Context(), func(w io.Writer) error { return errors.Join(writing("half")(w), io.ErrUnexpectedEOF) })
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -93,7 +96,7 @@ func TestFailedWriteKeepsFile(t *testing.T) {
 
 func TestWriteToStreams(t *testing.T) {
 	fifo, written := newFIFO(t), make(chan error, 1)
-	go func() { written <- Target{Name: fifo}.Write(t.Context(), writing("piped")) }()
+	go func() { written <- userfile.Target{Name: fifo}.Write(t.Context(), writing("piped")) }()
 	if got, err := os.ReadFile(fifo); err != nil || string(got) != "piped" {
 		t.Errorf("%q, %v", got, err)
 	}
@@ -103,7 +106,7 @@ func TestWriteToStreams(t *testing.T) {
 	f, err := os.Create(filepath.Join(dir, "f"))
 	must(t, err)
 	must(t, writing("first ")(f))
-	must(t, Target{Name: fmt.Sprint("/dev/fd/", f.Fd())}.Write(t.Context(), writing("second")))
+	must(t, userfile.Target{Name: fmt.Sprint("/dev/fd/", f.Fd())}.Write(t.Context(), writing("second")))
 	must(t, f.Close())
 	expectFiles(t, dir, map[string]string{"f": "first second"})
 }

@@ -1,4 +1,4 @@
-package jaas
+package jaas_test
 
 import (
 	"fmt"
@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/troupekeeper/troupe/actors/security/jaas"
 )
 
 // show formats a parsed file as one line.
-func show(f *File) string {
+func show(f *jaas.File) string {
 	var out strings.Builder
 	for _, s := range f.Sections {
 		out.WriteString("[" + s.Name + "]")
@@ -44,7 +46,7 @@ func TestParse(t *testing.T) {
 		`A { m required a="${{known}}" b="${known"; };`: `[A]m required a="${{known}}" b="${known";`,
 		"A { m-1.x_$* required user_jürgen=ä; };":       `[A]m-1.x_$* required user_jürgen="ä";`,
 	} {
-		f, err := Parse("f", []byte(text), property)
+		f, err := jaas.Parse("f", []byte(text), property)
 		if err != nil {
 			t.Errorf("%s\n%v", text, err)
 			continue
@@ -62,7 +64,7 @@ func TestParseSavedByWindows(t *testing.T) {
 		wide = append(wide, byte(u), byte(u>>8))
 	}
 	for name, file := range map[string][]byte{"UTF-8 with a mark": []byte("\ufeff" + text), "UTF-16": wide} {
-		f, err := Parse("f", file, nil)
+		f, err := jaas.Parse("f", file, nil)
 		if err != nil || show(f) != `[A]m required user_jürgen="ä";` {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -86,7 +88,7 @@ func TestErrorsNameThePlace(t *testing.T) {
 		"A { m required a=\"secret${secret}\"; };": "f:1: the value of an option refers to an undefined system property",
 		"A { m required a='secret'; };":            "f:1: expected the value of an option, found single quotes",
 	} {
-		_, err := Parse("f", []byte(text), nil)
+		_, err := jaas.Parse("f", []byte(text), nil)
 		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s\ngot  %v\nwant %s", text, err, want)
 		}
@@ -97,7 +99,7 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte(`A { m required a="\"${known}" b=c; }; // x`))
 	f.Add([]byte("A { m required a=\"\\"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		file, err := Parse("f", text, property)
+		file, err := jaas.Parse("f", text, property)
 		if (file == nil) == (err == nil) {
 			t.Errorf("%v, %v", file, err)
 		}

@@ -1,8 +1,9 @@
-package recording
+package recording_test
 
 import (
 	"testing"
 
+	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -18,7 +19,7 @@ func TestKeeperMultiRead(t *testing.T) {
 	reply = jute.AppendMultiHeader(reply, jute.MultiHeader{Op: messages.OpGetData, Err: messages.ErrNoNode})
 	reply = (&jute.MultiResult{Op: messages.OpGetData, Data: []byte("abc"), Stat: messages.Stat{DataLength: 3}}).Append(reply)
 
-	op := DecodeRequest(messages.OpMultiRead, request)
+	op := recording.DecodeRequest(messages.OpMultiRead, request)
 	if err := op.DecodeReply(messages.ErrOK, jute.AppendMultiEnd(reply)); err != nil {
 		t.Fatal(err)
 	}

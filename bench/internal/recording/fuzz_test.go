@@ -1,4 +1,4 @@
-package recording
+package recording_test
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -20,12 +21,12 @@ func FuzzRecording(f *testing.F) {
 	f.Add(int16(messages.OpMulti), jute.AppendMulti(nil, []jute.MultiOp{{Op: messages.OpDelete, Record: jute.PathVersion{Path: "/a"}}}),
 		jute.AppendMultiEnd((&jute.MultiResult{Op: messages.OpDelete}).Append(nil)))
 	f.Fuzz(func(t *testing.T, code int16, request, reply []byte) {
-		e := Entry{Type: Request, Op: DecodeRequest(messages.OpCode(code), request)}
+		e := recording.Entry{Type: recording.Request, Op: recording.DecodeRequest(messages.OpCode(code), request)}
 		_ = e.DecodeReply(messages.ErrOK, reply) // the request is recorded even if the reply is malformed
 		var file bytes.Buffer
 		entries := 0
-		err := errors.Join(WriteHeader(&file, time.Time{}), json.NewEncoder(&file).Encode(e),
-			Read(&file, func(*Entry) error { entries++; return nil }))
+		err := errors.Join(recording.WriteHeader(&file, time.Time{}), json.NewEncoder(&file).Encode(e),
+			recording.Read(&file, func(*recording.Entry) error { entries++; return nil }))
 		if err != nil || entries != 1 {
 			t.Fatalf("%+v is read back as %d entries, %v", e, entries, err)
 		}

@@ -1,4 +1,4 @@
-package limitcmd
+package limitcmd_test
 
 import (
 	"net/http"

@@ -1,8 +1,10 @@
-package markdown
+package markdown_test
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/cmd/internal/markdown"
 )
 
 func TestRender(t *testing.T) {
@@ -33,7 +35,7 @@ func TestRender(t *testing.T) {
 		{"a stacked table", table, 30, "`a|b`\n    Effect: The first setting,\n    with a long description.\n\nc"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := Render([]byte(c.page), Options{Width: c.width}); got != c.want+"\n" {
+			if got := markdown.Render([]byte(c.page), markdown.Options{Width: c.width}); got != c.want+"\n" {
 				t.Errorf("got:\n%s\nwant:\n%s", got, c.want)
 			}
 		})
@@ -41,7 +43,7 @@ func TestRender(t *testing.T) {
 }
 
 func TestColorDoesNotCountAsWidth(t *testing.T) {
-	got := Render([]byte("**one** `two three`."), Options{Width: 7, Color: true})
+	got := markdown.Render([]byte("**one** `two three`."), markdown.Options{Width: 7, Color: true})
 	if want := "\x1b[1mone\x1b[0m \x1b[36mtwo\x1b[0m\n\x1b[36mthree\x1b[0m.\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -1,4 +1,4 @@
-package operate
+package operate_test
 
 import (
 	"go/build"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -19,15 +20,15 @@ func TestMoment(t *testing.T) {
 		"2026-01-31 03:12":     time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
 		"2026-01-31T03:12:00Z": time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
 	} {
-		if at, zxid, err := Moment("--at", text, now); !at.Equal(want) || zxid != 0 || err != nil {
+		if at, zxid, err := operate.Moment("--at", text, now); !at.Equal(want) || zxid != 0 || err != nil {
 			t.Errorf("%s: %v %v %v", text, at, zxid, err)
 		}
 	}
-	if at, zxid, err := Moment("--at", "0x100000005", now); !at.IsZero() || zxid != messages.MakeZxid(1, 5) || err != nil {
+	if at, zxid, err := operate.Moment("--at", "0x100000005", now); !at.IsZero() || zxid != messages.MakeZxid(1, 5) || err != nil {
 		t.Errorf("a zxid: %v %v %v", at, zxid, err)
 	}
 	for _, text := range []string{"", "-2h", "25:00", "yesterday", "0x", "0x0", "2026-05-04 10:31", "2027-01-01"} {
-		if _, _, err := Moment("--at", text, now); err == nil {
+		if _, _, err := operate.Moment("--at", text, now); err == nil {
 			t.Errorf("%q is a moment", text)
 		}
 	}
@@ -38,7 +39,7 @@ func TestLocalTimeNeedsAKnownZone(t *testing.T) {
 	for zone, known := range map[string]bool{"": true, "UTC0": true, ":/etc/localtime": true, "Asia/Shangai": false, "CST-8": false} {
 		t.Setenv("TZ", zone)
 		for text, local := range map[string]bool{"03:12": true, "2026-01-31": true, "2h": false, "2026-01-31T03:12:00+08:00": false} {
-			if _, _, err := Moment("--at", text, now); (err != nil) != (local && !known) {
+			if _, _, err := operate.Moment("--at", text, now); (err != nil) != (local && !known) {
 				t.Errorf("TZ=%s, %s: got %v", zone, text, err)
 			}
 		}

@@ -1,10 +1,12 @@
-package operate
+package operate_test
 
 import (
 	"cmp"
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 )
 
 func TestTarget(t *testing.T) {
@@ -19,11 +21,11 @@ func TestTarget(t *testing.T) {
 		" --tls --tls-check-host=false":  {"--tls", "--tls-check-host=false"},
 	} {
 		cmd := &cobra.Command{}
-		Add(cmd, true)
+		operate.Add(cmd, true)
 		if err := cmd.Flags().Parse(args); err != nil {
 			t.Fatal(err)
 		}
-		if got := Target(cmd); got != want {
+		if got := operate.Target(cmd); got != want {
 			t.Errorf("%q is repeated as %q, want %q", args, got, want)
 		}
 	}
@@ -34,7 +36,7 @@ func TestSuggestRepeatsOnlyTheCallersFlags(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("TROUPE_SERVER", "zk1:2181")
 	cmd := &cobra.Command{}
-	f := Add(cmd, false)
+	f := operate.Add(cmd, false)
 	if err := cmd.Flags().Parse([]string{"--tls"}); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +50,7 @@ func TestSuggestRepeatsOnlyTheCallersFlags(t *testing.T) {
 		"an order stored by troupe recover":              "",
 		"see troupe roll --help or troupe help tls":      "",
 	} {
-		if got := Suggest(cmd, text); got != cmp.Or(want, text) {
+		if got := operate.Suggest(cmd, text); got != cmp.Or(want, text) {
 			t.Errorf("%q becomes %q, want %q", text, got, cmp.Or(want, text))
 		}
 	}

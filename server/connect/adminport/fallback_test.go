@@ -1,4 +1,4 @@
-package adminport
+package adminport_test
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/internal/clientport"
 )
 
@@ -53,7 +54,8 @@ func TestChoiceOfPort(t *testing.T) {
 		"default server":         {"zk:2281", true, fakePorts{"zk:8080": ok}, "zk:8080"},
 	} {
 		var got string
-		p, err := Find(t.Context(), Options{Servers: c.server, HTTP: &http.Client{Transport: c.ports}, AnyEnsemble: c.anyEnsemble})
+		options := adminport.Options{Servers: c.server, HTTP: &http.Client{Transport: c.ports}, AnyEnsemble: c.anyEnsemble}
+		p, err := adminport.Find(t.Context(), options)
 		if err == nil {
 			err = p.Post(t.Context(), "/route", nil, &got)
 		}
