@@ -18,6 +18,9 @@ type manualPage struct{ topic, text string }
 // console also parses that comment.
 var aliasComment = regexp.MustCompile(`(?m)^#.*\n+<!-- aliases: (.*) -->$`)
 
+// aliasList matches only the comment. Its literal prefix makes it much faster to find.
+var aliasList = regexp.MustCompile(`(?m)\n<!-- aliases: (.*) -->$`)
+
 // pages returns all pages, sorted by topic.
 func (m manual) pages() (pages []manualPage) {
 	files, _ := fs.Glob(m.files, "*.md") // the pattern is valid
@@ -37,7 +40,7 @@ func (p manualPage) title() string {
 // names returns the page's topic and its aliases.
 func (p manualPage) names() []string {
 	names := []string{p.topic}
-	for _, m := range aliasComment.FindAllStringSubmatch(p.text, -1) {
+	for _, m := range aliasList.FindAllStringSubmatch(p.text, -1) {
 		names = append(names, strings.Fields(m[1])...)
 	}
 	return names
