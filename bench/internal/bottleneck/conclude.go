@@ -60,6 +60,12 @@ func conclude(r *load.Result, d diagnoses, missed bool) *load.Conclusion {
 	a.suspectServers()
 	a.suspectNetwork()
 	a.suspectGenerator()
+	if r.Scenario == "echo" && a.highest() < rankSetting {
+		a.suspects = []suspect{{
+			rankMachine, "machine", "this machine", "The echo server runs inside the generator, and only returns each request.",
+			"Compare the result with that of the scenario read on a server.",
+		}}
+	}
 	// Lost requests are the cause, unless they follow from a long delay.
 	delayed := a.highest() >= rankDelay || r.Evidence.SilentSeconds >= 1 || r.Evidence.GeneratorPausedSeconds >= 1
 	if r.Wrong > 0 || (!r.ErrorsAllowed && (r.Refused > 0 || (r.Lost > 0 && !delayed))) {
@@ -173,7 +179,7 @@ func (a *analysis) moreLoad() string {
 		return "Each round waits for a write, so run `troupe bench latency` to see where a write spends its time."
 	}
 	if a.Sessions*a.Window == 1 { // the scenario lone has neither flag
-		return "For a higher rate, use more clients, as in `troupe bench " + a.Scenario + " -c 8 -w 32`."
+		return "For a higher rate, run the scenario " + a.Scenario + " with a higher -c or -w."
 	}
 	return "For a higher rate, raise -c or -w."
 }
