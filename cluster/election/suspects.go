@@ -70,6 +70,14 @@ func (s *suspicion) timedOut(t *term, avoidUntil int64) {
 	s.suspects[t.leader] = record
 }
 
+// reconsiderAbstention is called when a term has failed. If its leader was elected again although this server passed over it, the other
+// voters have found no alternative. They may need this server's vote for one, because they may not reach every voter that it reaches.
+func (s *suspicion) reconsiderAbstention(self messages.ServerID, t *term) {
+	if s.passesOver(t.leader) && s.suspects[t.leader].round != t.round {
+		delete(s.suspects, self)
+	}
+}
+
 func (s *suspicion) passesOver(id messages.ServerID) bool { return slices.Contains(s.passedOver, id) }
 
 // choose passes over the suspects with the highest scores, as long as a quorum remains.

@@ -85,7 +85,7 @@ func TestOperator(t *testing.T) {
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {
-	runSeeds(t, 8, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithLiveness(o, *faults)) }, 1, 2, 3)
+	runSeeds(t, 8, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithLiveness(o, *faults)) }, 1, 2, 3, 16606414953775)
 }
 
 // TestSharedFaults runs seeds in which most or all disks are full, stalled or slow. It takes the same flags as TestLiveness.
