@@ -157,9 +157,25 @@ func (o *operator) checkRoles() {
 			if mode := m.Mode(); mode == "" || (mode == "observer") != m.Observer {
 				return fmt.Errorf("%v has the mode %q", m, mode)
 			}
+			if err := o.hasVote(m); err != nil {
+				return err
+			}
 		}
 		return nil
 	})
+}
+
+// hasVote returns an error while a configured voter awaits its promotion in a stored membership. Its mode does not show that, because a
+// server that returns after its removal is a follower without a vote.
+func (o *operator) hasVote(m *servertest.Member) error {
+	if !o.production() || m.Observer {
+		return nil
+	}
+	line, err := o.memberLine(m.ID)
+	if err == nil && !strings.Contains(line, ":participant") {
+		return fmt.Errorf("%v is not a voter: %q", m, line)
+	}
+	return err
 }
 
 func (o *operator) newName() string {
