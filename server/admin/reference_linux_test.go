@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"io/fs"
@@ -11,11 +12,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/client"
 )
 
 var updateReference = flag.Bool("update", false, "regenerate the manual's references of routes and metrics")
@@ -28,21 +31,60 @@ func TestReference(t *testing.T) {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(receiver.Close)
 	secret := "whsec_" + strings.Repeat("dGVzdHMg", 4)
-	var standalone *servertest.Member
-	var ensemble *servertest.Ensemble
+	var standalone, ensemble *server.Embedded
 	servers := admin.Capture(t, func() {
-		standalone = servertest.Standalone(t, "backup.dir="+t.TempDir(), "enforceQuota=true", "keeper.compatible=true",
-			"maxClientMemory=67108864", "stages=admission,feed,ratelimit,schema,webhook",
-			"stage.admission.url="+receiver.URL, "stage.admission.path=/unused", "stage.admission.secret="+secret,
-			"stage.webhook.url="+receiver.URL, "stage.webhook.secret="+secret)
-		ensemble = servertest.Start(t, servertest.Options{Voters: 2, Observers: 1})
+		standalone = embed(t, server.EmbedOptions{Keys: map[string]string{
+			"backup.dir": t.TempDir(), "enforceQuota": "true", "keeper.compatible": "true",
+			"maxClientMemory": "67108864", "stages": "admission,feed,ratelimit,schema,webhook",
+			"stage.admission.url": receiver.URL, "stage.admission.path": "/unused", "stage.admission.secret": secret,
+			"stage.webhook.url": receiver.URL, "stage.webhook.secret": secret,
+		}})
+		// A loaded machine must not reach these timeouts.
+		timeouts := map[string]string{"initLimit": "300", "syncLimit": "300", "failover.leaderTimeout": "30000"}
+		ensemble = embed(t, server.EmbedOptions{Servers: 2, Observers: 1, Keys: timeouts})
 	})
 	t.Run("routes", func(t *testing.T) { checkPage(t, "http-api", "HTTP API reference", "routes", routesPage(t, servers)) })
 	t.Run("metrics", func(t *testing.T) {
-		useNamespace(t, standalone.Connect())
-		ensemble.Connect() // a new session is a transaction, which gives the leader its metrics per learner
+		useNamespace(t, connect(t, standalone))
+		connect(t, ensemble) // a new session is a transaction, which gives the leader its metrics per learner
 		checkPage(t, "metrics", "Metrics reference", "metrics", metricsPage(t, servers))
 	})
+}
+
+// embed runs servers until the test ends. It avoids servertest, which Go would compile a second time for the tests of this package.
+func embed(t *testing.T, o server.EmbedOptions) *server.Embedded {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	servers, err := server.Embed(ctx, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(servers.Stop)
+	return servers
+}
+
+func connect(t *testing.T, servers *server.Embedded) *client.Client {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	c, err := client.Connect(ctx, client.Options{Servers: servers.Addresses(), Wait: true, Timeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+// await calls check until it returns nil, and fails the test with the last error after a minute.
+func await(t *testing.T, check func() error) {
+	t.Helper()
+	deadline := time.After(time.Minute)
+	for err := check(); err != nil; err = check() {
+		select {
+		case <-time.After(20 * time.Millisecond):
+		case <-deadline:
+			t.Fatal(err)
+		}
+	}
 }
 
 func checkPage(t *testing.T, topic, title, source, body string) {

@@ -15,7 +15,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const metricsFile = "testdata/metrics.yaml"
@@ -33,7 +32,7 @@ type metric struct {
 
 // useNamespace reads, writes and exceeds a quota, because a metric per namespace appears with its first event.
 func useNamespace(t *testing.T, c *client.Client) {
-	ctx := servertest.Context(t)
+	ctx := t.Context()
 	for _, node := range [][2]string{
 		{"/app"}, {"/zookeeper/quota/app"},
 		{"/zookeeper/quota/app/zookeeper_limits", "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=1"},
@@ -100,7 +99,7 @@ func allMetrics(t *testing.T, servers []*admin.Server, sections []metricSection)
 			}
 		}
 	}
-	servertest.Await(t, "the export of every metric", func() (err error) {
+	await(t, func() (err error) {
 		for _, g := range gatherers {
 			err = errors.Join(err, gather(g, all))
 		}
