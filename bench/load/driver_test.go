@@ -20,6 +20,13 @@ import (
 
 func TestMain(m *testing.M) { servertest.Main(m) }
 
+// configFor declares that the server is in the test's process, so that a run does not scan all processes and sockets of the machine.
+func configFor(f *benchtest.Fake) load.Config {
+	cfg := f.Config()
+	cfg.ServerInside = true
+	return cfg
+}
+
 // runAWhile runs until something was measured, however slow the machine is.
 func runAWhile(t *testing.T, cfg load.Config, scenario load.Scenario) *load.Result {
 	t.Helper()
@@ -57,7 +64,7 @@ func TestFillCreatesEveryKeyOnce(t *testing.T) {
 	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	for _, threads := range []int{1, 2} {
-		cfg := f.Config()
+		cfg := configFor(f)
 		cfg.Threads = threads
 		cfg.Keys.Root += "/" + strings.Repeat("x", threads)
 		r := benchtest.Run(t, cfg, scenario.Fill())
@@ -76,8 +83,8 @@ func TestFillCreatesEveryKeyOnce(t *testing.T) {
 func TestFillTwiceIsRefused(t *testing.T) {
 	t.Parallel()
 	f := benchtest.StartFake(t, nil)
-	benchtest.Run(t, f.Config(), scenario.Fill())
-	r := benchtest.Run(t, f.Config(), scenario.Fill())
+	benchtest.Run(t, configFor(f), scenario.Fill())
+	r := benchtest.Run(t, configFor(f), scenario.Fill())
 	if r.Refused != 300 || r.Err() == nil {
 		t.Errorf("%d refused, want 300; %v", r.Refused, r.Err())
 	}
@@ -96,7 +103,7 @@ func TestSteadyScenariosAnswerCleanly(t *testing.T) {
 		t.Run(scenario.Name, func(t *testing.T) {
 			t.Parallel()
 			f := benchtest.StartFake(t, nil)
-			r := runAWhile(t, f.Config(), scenario)
+			r := runAWhile(t, configFor(f), scenario)
 			if r.Opening.Count != 2 {
 				t.Errorf("%d sessions opened, want 2", r.Opening.Count)
 			}
@@ -107,7 +114,7 @@ func TestSteadyScenariosAnswerCleanly(t *testing.T) {
 func TestIdleSessionsPing(t *testing.T) {
 	t.Parallel()
 	f := benchtest.StartFake(t, nil)
-	cfg := f.Config()
+	cfg := configFor(f)
 	cfg.Sessions = 1000 // the fake grants 30 s, so 100 pings a second are due
 	r := runAWhile(t, cfg, scenario.Idle())
 	if len(r.Latency) != 1 || r.Latency[0].Op != "ping" {
@@ -137,7 +144,7 @@ func (l *listeners) Done() bool { return l.sent }
 func TestSessionsThatListenStayAlive(t *testing.T) {
 	t.Parallel()
 	f := benchtest.StartFake(t, nil)
-	cfg := f.Config()
+	cfg := configFor(f)
 	cfg.SessionTimeout = 100 * time.Millisecond
 	r := benchtest.Run(t, cfg, load.Scenario{Name: "listen", Load: func(load.Part) load.Load { return &listeners{server: f} }})
 	if err := r.Err(); err != nil || r.Answers != 1 || len(r.Latency) != 1 || r.Latency[0].Op != "create" {
@@ -163,7 +170,7 @@ func TestEchoServerIsACeiling(t *testing.T) {
 func TestLargeValues(t *testing.T) {
 	t.Parallel()
 	f := benchtest.StartFake(t, nil)
-	cfg := f.Config()
+	cfg := configFor(f)
 	cfg.Keys.Count, cfg.Keys.ValueBytes = 8, 3*(128<<10)+17 // more than three read calls
 	runAWhile(t, cfg, scenario.Read())
 }
@@ -232,7 +239,7 @@ func TestWrongAnswersFailTheRun(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			f := benchtest.StartFake(t, c.spoil)
-			cfg := f.Config()
+			cfg := configFor(f)
 			cfg.Requests = 100
 			r := benchtest.Run(t, cfg, scenario.Read())
 			if r.Err() == nil || (r.Wrong > 0) != c.wrong {

@@ -37,7 +37,7 @@ func TestKeepAliveOfALimitIsIgnored(t *testing.T) {
 			_, _ = client.Write(append(frame, keepAlive...))
 		}
 	})
-	cfg := f.Config()
+	cfg := configFor(f)
 	cfg.Servers = []string{proxy.Addr().String()}
 	if r := benchtest.Run(t, cfg, scenario.Fill()); r.Err() != nil || r.Answers != 300 {
 		t.Errorf("%d replies: %v %v", r.Answers, r.Err(), r.Messages)

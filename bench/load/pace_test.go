@@ -19,7 +19,7 @@ func TestOpenLoopCountsTheWaitForASlowServer(t *testing.T) {
 	t.Parallel()
 	const pause = 300 * time.Millisecond
 	f := benchtest.StartFake(t, nil)
-	cfg := f.Config()
+	cfg := configFor(f)
 	if err := scenario.Prepare(context.Background(), cfg); err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestAutoWindowAgainstAStalledServer(t *testing.T) {
 	release := make(chan struct{})
 	f := benchtest.StartFake(t, func(_ int, _ int32, b []byte) []byte { <-release; return b })
 	defer close(release)
-	cfg := f.Config()
+	cfg := configFor(f)
 	cfg.Sessions, cfg.Window, cfg.AutoWindow, cfg.Rate, cfg.SkipPrepare = 1, 1, true, 1e7, true
 	cfg.Requests = 1e6
 	r := runUntilTimeout(t, cfg)
