@@ -22,7 +22,7 @@ func certOutput(t *testing.T, dir, args string) string {
 }
 
 func TestConcurrentCertCommandsLoseNothing(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	runCert(t, dir, "init zk1 zk2 zk3", "cert client a b c d")
 	var running sync.WaitGroup
 	for _, line := range []string{
@@ -48,7 +48,7 @@ func TestConcurrentCertCommandsLoseNothing(t *testing.T) {
 }
 
 func TestCertAdvice(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	expect := func(args, text string, want bool) {
 		t.Helper()
 		if out := certOutput(t, dir, args); strings.Contains(out, text) != want {

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
 const crlMarker = "-----BEGIN X509 CRL-----"
@@ -65,7 +66,7 @@ func TestEveryTruststoreKeepsRevocations(t *testing.T) {
 	t.Parallel()
 	const app = "admin/clients/app/"
 	for _, release := range []string{"0.3", "0.4", "current"} {
-		dir := t.TempDir()
+		dir := cmdtest.MemoryDir(t)
 		first := runCert(t, dir, "init zk1 zk2 zk3", "cert renew zk3", "cert revoke zk3", "cert client app")
 		for _, step := range []struct {
 			line, owners string // of the truststores that it writes for clients, besides the admin
@@ -113,7 +114,7 @@ func TestEveryTruststoreKeepsRevocations(t *testing.T) {
 
 func TestPKCS12FilesSuitOlderJava(t *testing.T) {
 	const app = "admin/clients/app/client"
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	first := runCert(t, dir, "init zk1", "cert client app web")
 	key := parseStore(t, first[app+".pem"], "").Keys[0]
 	released, err := pkcs12.Modern2023.Encode(key.PrivateKey, key.Leaf, nil, strings.TrimSpace(first[app+".p12.password"]))
@@ -135,7 +136,7 @@ func TestPKCS12FilesSuitOlderJava(t *testing.T) {
 
 // Release 0.3 wrote one CRL for each certificate, into every member-ca.pem.
 func TestSeparateCRLsAreMerged(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	first := runCert(t, dir, "init a b c d e")
 	copies := []string{"admin/member-ca.pem", "a/member-ca.pem"}
 	old := first[copies[0]]
@@ -163,7 +164,7 @@ func TestSeparateCRLsAreMerged(t *testing.T) {
 
 func TestOwnPKCS12FilesAreKept(t *testing.T) {
 	const keys, trust = "admin/clients/app/client.p12", "admin/member-ca.p12"
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	key := parseStore(t, runCert(t, dir, "init zk1", "cert client app")["admin/clients/app/client.pem"], "").Keys[0]
 	ownKeys, errKeys := pkcs12.Modern2023.Encode(key.PrivateKey, key.Leaf, nil, "mine")
 	ownTrust, errTrust := pkcs12.Modern2023.EncodeTrustStore([]*x509.Certificate{key.Leaf}, "mine")
@@ -179,7 +180,7 @@ func TestOwnPKCS12FilesAreKept(t *testing.T) {
 func TestAnyChangeCompletesAllTruststores(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{"cert client web", "cert renew prometheus", "cert member zk9", "cert revoke app", "init zk4 --add"} {
-		dir := t.TempDir()
+		dir := cmdtest.MemoryDir(t)
 		first := runCert(t, dir, "init zk1 zk2 zk3", "cert client app moved")
 		if err := os.Remove(filepath.Join(dir, "admin", "clients", "moved", "client.pem")); err != nil {
 			t.Fatal(err)
@@ -198,7 +199,7 @@ func TestAnyChangeCompletesAllTruststores(t *testing.T) {
 }
 
 func TestTruststoreOfRelease03KeepsItsFormUntilARevocation(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	runCert(t, dir, "init zk1 zk2 zk3")
 	if err := os.Remove(filepath.Join(dir, "admin", "member-ca.p12")); err != nil {
 		t.Fatal(err)

@@ -57,7 +57,7 @@ func runCert(t *testing.T, dir string, lines ...string) map[string]string {
 
 func TestCertRevoke(t *testing.T) {
 	const app, web = "admin/clients/app/client.pem", "admin/clients/web/client.pem"
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	first := runCert(t, dir, "init zk1 zk2 zk3", "cert client app web")
 	if err := os.Remove(filepath.Join(dir, "admin", "issued.pem")); err != nil { // an earlier release did not write it
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestCertRevoke(t *testing.T) {
 
 func TestCertRotateCA(t *testing.T) {
 	const app, gone = "admin/clients/app/client.pem", "admin/clients/gone/client.pem"
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	first := runCert(t, dir, "init zk1 zk2 zk3", "cert client app gone")
 	foreign := certtest.PEM("CERTIFICATE", certtest.New(t, "foreign").Certificate.Raw)
 	if err := os.WriteFile(filepath.Join(dir, "zk2", "client-ca.pem"), []byte(first["zk2/client-ca.pem"]+foreign), 0o644); err != nil {
@@ -157,7 +157,7 @@ func restoreFiles(t *testing.T, dir string, files map[string]string, names ...st
 
 func TestRevocationsAreNeverLifted(t *testing.T) {
 	const app = "admin/clients/app/client.pem"
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	first := runCert(t, dir, "init zk1 zk2 zk3", "cert client app web")
 	runCert(t, dir, "cert revoke app", "cert rotate-ca trust", "cert rotate-ca issue", "cert rotate-ca finish")
 	before := runCert(t, dir, "cert renew", "cert client db")
@@ -176,7 +176,7 @@ func TestRevocationsAreNeverLifted(t *testing.T) {
 
 func TestRotationWithMovedFilesAndAnInterruption(t *testing.T) {
 	const app, backup = "admin/clients/app/client.pem", "admin.bak/member-ca.pem"
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	first := runCert(t, dir, "init zk1 zk2 zk3", "cert client app", "cert member zk9", "cert renew zk1 --alias zk.example.com")
 	remove := func(name string) error { return os.RemoveAll(filepath.Join(dir, name)) }
 	if err := errors.Join(remove("zk9"), remove("zk1/member.pem"), os.Mkdir(filepath.Join(dir, "admin.bak"), 0o700)); err != nil {

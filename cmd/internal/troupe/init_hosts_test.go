@@ -48,7 +48,7 @@ func loadHost(t *testing.T, dir, host string) *config.Config {
 }
 
 func TestNewHostGetsTheCurrentSettings(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	initWarnings(t, dir, "10.0.0.1 zk2 10.0.0.3")
 	editHosts(t, dir, "backup.dir = s3://bucket/zk2\r\naudit.enable=true\nconsole.name=two \\\n  lines\ndataLogDir=/logs/HOST\n"+
 		"admin.serverAddress=127.0.0.1\nclientPort=2181\nclientPortAddress=HOST\njava.security.auth.login.config=./jaas.conf\n",
@@ -101,7 +101,7 @@ func appendToHosts(t *testing.T, dir, name, text string, hosts ...string) {
 }
 
 func TestNewHostGetsAddedCAsButNoKeys(t *testing.T) {
-	dir, hosts := t.TempDir(), []string{"a", "b", "c"}
+	dir, hosts := cmdtest.MemoryDir(t), []string{"a", "b", "c"}
 	initWarnings(t, dir, "a b c")
 	ca := certtest.New(t, "company")
 	trust, err := os.ReadFile(ca.Trust())
@@ -136,7 +136,7 @@ func TestNewHostGetsAddedCAsButNoKeys(t *testing.T) {
 }
 
 func TestInitWarnsAboutTheNameOfTheOnlyHost(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	initWarnings(t, dir, "zk1")
 	editHosts(t, dir, "dataLogDir=/logs/HOST\n", "zk1")
 	if warnings := initWarnings(t, dir, "zk2 zk3 --add"); strings.Count(warnings, "contains the name zk1") != 2 {
@@ -145,7 +145,7 @@ func TestInitWarnsAboutTheNameOfTheOnlyHost(t *testing.T) {
 }
 
 func TestInitCountsTheVotersInTheConfigurations(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	initWarnings(t, dir, "a b c")
 	initWarnings(t, dir, "d e --add")
 	editHosts(t, dir, "peerType=observer\n", "d", "e")
@@ -169,7 +169,7 @@ func TestInitCountsTheVotersInTheConfigurations(t *testing.T) {
 }
 
 func TestInitWarnsWithoutCurrentSettings(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	initWarnings(t, dir, "a b c")
 	for _, host := range []string{"a", "b"} {
 		if err := os.RemoveAll(filepath.Join(dir, host)); err != nil {
@@ -182,7 +182,7 @@ func TestInitWarnsWithoutCurrentSettings(t *testing.T) {
 }
 
 func TestInitAddsObserversAndRemovesHosts(t *testing.T) {
-	dir := t.TempDir()
+	dir := cmdtest.MemoryDir(t)
 	for _, args := range []string{"a b c d e", "--observer f", "g --replace f", "--remove a b", "h --replace c"} {
 		initWarnings(t, dir, args)
 	}

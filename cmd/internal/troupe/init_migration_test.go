@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -18,7 +19,7 @@ func TestFinishedMigrationHasTheUsualSettings(t *testing.T) {
 		return c
 	}
 	for _, flags := range [][2]string{{}, {"--cert-logins", ""}, {"", "--cert-logins"}, {"--plaintext-clients", "--anonymous-clients"}} {
-		dir, usualDir := t.TempDir(), t.TempDir()
+		dir, usualDir := cmdtest.MemoryDir(t), cmdtest.MemoryDir(t)
 		runCert(t, usualDir, "init a fd00::2 c "+flags[0]+" "+flags[1])
 		runCert(t, dir, "init a fd00::2 c --follow-zookeeper zk1,[fd00::9]:2889 "+flags[0])
 		for _, d := range []string{dir, usualDir} {
@@ -47,6 +48,6 @@ func TestInvalidMigrationFlags(t *testing.T) {
 		"a --follow-zookeeper A": "both listen", "a --follow-zookeeper zk1 --client-port 2181": "its own port",
 		"--finish-migration --open-root": "accepts only", "--finish-migration --add": "accepts only", "a --finish-migration": "arg",
 	} {
-		provisionIn(t, t.TempDir(), "init --out DIR "+args, 2, problem)
+		provisionIn(t, cmdtest.MemoryDir(t), "init --out DIR "+args, 2, problem)
 	}
 }
