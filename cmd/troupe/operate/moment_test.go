@@ -1,8 +1,9 @@
 package operate_test
 
 import (
-	"go/build"
+	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,7 +49,8 @@ func TestLocalTimeNeedsAKnownZone(t *testing.T) {
 
 // Loading a zone would prove nothing on a machine that has the files which the image lacks.
 func TestTimeZonesAreEmbedded(t *testing.T) {
-	if p, err := build.ImportDir(".", 0); err != nil || !slices.Contains(p.Imports, "time/tzdata") {
+	imports, err := exec.CommandContext(t.Context(), "go", "list", "-f", `{{join .Imports " "}}`).Output()
+	if err != nil || !slices.Contains(strings.Fields(string(imports)), "time/tzdata") {
 		t.Errorf("the package does not import time/tzdata: %v", err)
 	}
 }
