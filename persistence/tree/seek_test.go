@@ -13,6 +13,9 @@ func TestSeekFindsWhatFindDoes(t *testing.T) {
 	names := []string{"/a", "/ab", "/" + strings.Repeat("long", 40), "/" + strings.Repeat("long", 40) + "er"}
 	path := ""
 	for range 5000 {
+		if strings.Count(path, "/") > 16*deepPath { // the walk mostly descends, and each step takes time in proportion to the depth
+			path = path[:strings.LastIndexByte(path[:1+rng.IntN(len(path))], '/')]
+		}
 		next := path + names[rng.IntN(len(names))]
 		for _, p := range []string{next, path, next + "/", "/" + next}[:1+rng.IntN(4)] {
 			if got, want := d.seek(p), d.find(p); got != want {
