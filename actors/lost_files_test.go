@@ -125,7 +125,7 @@ func TestLogDeletedDuringWrites(t *testing.T) {
 }
 
 func TestWritesAreRefusedUntilLostFilesCanBeWritten(t *testing.T) {
-	p := newPipeline(t, pipelineOptions{})
+	p := newPipeline(t, pipelineOptions{disk: disk.NewMemFS()})
 	c := p.connect(nil)
 	c.mustCreate("/before")
 	disktest.RemoveAll(t, p.disk, firstSegment)

@@ -35,6 +35,7 @@ type pipeline struct {
 	net      *actortest.Network
 	disk     *disk.MemFS
 	fs       disk.FS // if not nil, the store reaches the disk through it
+	grow     int64   // the store's GrowBytes
 	rt       *engine.Runtime
 	view     atomic.Pointer[actors.View]
 	options  stage.Options
@@ -77,6 +78,7 @@ func newPipeline(t testing.TB, o pipelineOptions) *pipeline {
 	}
 	if p.disk == nil {
 		p.disk = disk.NewMemFS()
+		p.grow = 16 << 10 // otherwise, zeroing the first log segment takes longer than most tests
 	}
 	p.net = actortest.NewNetwork(p.steps, o.seed)
 	if p.acceptor = o.acceptor; p.acceptor == nil {
@@ -122,7 +124,7 @@ func (p *pipeline) start(seed uint64) {
 		p.t.Fatal(err)
 	}
 	p.store, err = persistence.OpenStore(persistence.StoreOptions{
-		FS: cmp.Or[disk.FS](p.fs, p.disk), DataDir: "data", LogDir: "data", NewDatabaseID: 1, SegmentBytes: 1 << 20,
+		FS: cmp.Or[disk.FS](p.fs, p.disk), DataDir: "data", LogDir: "data", NewDatabaseID: 1, SegmentBytes: 1 << 20, GrowBytes: p.grow,
 	})
 	if err != nil {
 		p.t.Fatal(err)

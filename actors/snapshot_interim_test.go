@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 )
 
@@ -134,7 +135,7 @@ func TestReplacedInterimSnapshotStaysWhileHeld(t *testing.T) {
 }
 
 func TestInterimSnapshotNeedsSpareSpace(t *testing.T) {
-	s := newQuietServer(t, pipelineOptions{})
+	s := newQuietServer(t, pipelineOptions{disk: disk.NewMemFS()})
 	s.write(100)
 	snapshots, logs := s.store.Sizes()
 	s.disk.Capacity = 2 * (snapshots + logs)

@@ -28,7 +28,9 @@ func newKit(t *testing.T) *kit {
 	t.Helper()
 	k := &kit{t: t, fs: disktest.New(t, "/data"), next: 1}
 	var err error
-	k.store, err = persistence.OpenStore(persistence.StoreOptions{FS: k.fs, DataDir: "/data", NewDatabaseID: disktest.DatabaseID})
+	k.store, err = persistence.OpenStore(persistence.StoreOptions{
+		FS: k.fs, DataDir: "/data", NewDatabaseID: disktest.DatabaseID, GrowBytes: 64 << 10,
+	})
 	disktest.Must(t, err)
 	k.state, err = k.store.Recover(func() int64 { return 0 }, nil)
 	disktest.Must(t, err)
