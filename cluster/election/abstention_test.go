@@ -13,13 +13,20 @@ type termFailure struct {
 	name        string
 	established bool
 	afterMs     int64
+	// unnoticed means that only the leader sees the stall, because its heartbeats continue.
+	unnoticed bool
 }
 
 // A healthy server abstains because its own term has stalled. It must vote again if the others need it to replace a faulty leader, even if
 // it reaches a fifth voter that they do not.
 func TestAnAbstentionDoesNotKeepAFaultyLeader(t *testing.T) {
 	ids := []messages.ServerID{1, 2, 3, 4, 5}
-	for _, failure := range []termFailure{{"stall", true, 1000}, {"timeout", false, 1000}, {"quick failure", false, 100}} {
+	for _, failure := range []termFailure{
+		{name: "stall", established: true, afterMs: 1000},
+		{name: "stall that only the leader notices", established: true, afterMs: 1000, unnoticed: true},
+		{name: "timeout", afterMs: 1000},
+		{name: "quick failure", afterMs: 100},
+	} {
 		for _, abstaining := range ids {
 			for _, faulty := range without(ids, abstaining) {
 				for _, distant := range without(ids, abstaining, faulty) {
@@ -98,7 +105,7 @@ func (w *electionWorld) failTerm(leader messages.ServerID, failure termFailure) 
 	for _, id := range w.followersOf(leader) {
 		if core := w.nodes[id].core; failure.established {
 			core.established()
-			core.term.stalled = true
+			core.term.stalled = id == leader || !failure.unnoticed
 		}
 		w.look(id)
 	}

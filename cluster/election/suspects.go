@@ -46,6 +46,7 @@ type suspicion struct {
 	suspects   map[messages.ServerID]suspect
 	passedOver []messages.ServerID // the highest score first; may include this server
 	lastNeeded neededJoin          // forgotten when a role is established
+	outlasted  *term               // the first term that has ended during this server's abstention, or nil
 }
 
 // PassedOver precedes *messages.Elected if this server leads although it suspects connected candidates. Their histories may be newer,
@@ -70,10 +71,17 @@ func (s *suspicion) timedOut(t *term, avoidUntil int64) {
 	s.suspects[t.leader] = record
 }
 
-// reconsiderAbstention is called when a term has failed. If its leader was elected again although this server passed over it, the other
-// voters have found no alternative. They may need this server's vote for one, because they may not reach every voter that it reaches.
+// reconsiderAbstention is called when a term has ended. An abstention outlasts only one term of another leader. After a second one, the
+// other voters may need this server's vote to replace a faulty leader, because they may not reach every voter that it reaches. How the
+// terms ended does not matter, because a follower does not see every stall of its leader.
 func (s *suspicion) reconsiderAbstention(self messages.ServerID, t *term) {
-	if s.passesOver(t.leader) && s.suspects[t.leader].round != t.round {
+	switch {
+	case t.leader == self || !s.passesOver(self):
+		s.outlasted = nil
+	case s.outlasted == nil:
+		s.outlasted = t
+	case s.outlasted.leader != t.leader || s.outlasted.round != t.round:
+		s.outlasted = nil
 		delete(s.suspects, self)
 	}
 }

@@ -85,16 +85,14 @@ func (e *Election) endTerm(now int64) (formerLeader messages.ServerID) {
 	if (e.settings.bootstrap && !t.empty) || (!led && !e.servers.up[t.leader]) {
 		return 0
 	}
-	if t.established && !t.stalled {
+	e.suspicion.reconsiderAbstention(e.o.Self, t)
+	_, suspected := suspects[t.leader]
+	switch {
+	case t.established && !t.stalled:
 		delete(suspects, t.leader)
 		if !led && e.transfers.currentEpoch == 0 {
 			return t.leader
 		}
-		return 0
-	}
-	e.suspicion.reconsiderAbstention(e.o.Self, t)
-	_, suspected := suspects[t.leader]
-	switch {
 	case led && !t.established && !suspected:
 		// Only an established term shows that the other voters have the data, and so may elect a leader without this server.
 	case !t.established && now-t.began < slowFailureMs:
