@@ -27,8 +27,8 @@ copied the tree node by node, the versions, zxids and timestamps differ; use --o
 types or TTLs, so those are not compared.
 
 The command sends only reads, over one connection per side, for at most --rate nodes per second; every 16 KiB of data counts as one more
-node. The default rate uses about a fifth of a core on a ZooKeeper server and takes 17 minutes per million nodes. Ctrl-C stops the
-comparison at any time; with --resume FILE, running the same command again resumes it.
+node. The default rate takes 17 minutes per million nodes. Ctrl-C stops the comparison at any time; with --resume FILE, running the
+same command again resumes it.
 
 Flags for TLS, logins and credentials apply to both sides, or to one side with the prefix a- or b-: --a-auth-file, --b-tls-trust-store.
 Environment variables work the same way: $TROUPE_AUTH, $TROUPE_A_AUTH.

@@ -262,7 +262,7 @@
         - code: slow_fsync
           text: it has a slow disk
           next: iostat -x 5 3
-    - meaning: The server's process did not run for a second or more, or repeatedly, within the last minute.
+    - meaning: "*Note.* The server's process did not run for a second or more, or repeatedly, within the last minute."
       fix: Raise its CPU limit, or move other work off its machine.
       kinds:
         - code: paused
