@@ -222,3 +222,19 @@ func TestConclusionNamesTheMissingRole(t *testing.T) {
 		return nil
 	})
 }
+
+// Through a tunnel, the leader's own address may belong to an unrelated server, which must not receive the credentials.
+func TestDiagnosisContactsTheLeaderOnlyWithoutATunnel(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("admin.viewers=ip:127.0.0.1")})
+	follower := e.Follower().Address()
+	for address, want := range map[string]int{follower: 2, servertest.NewProxy(t, follower).Address(): 1} {
+		servertest.Await(t, fmt.Sprint(want, " servers are polled"), func() error { // on an overloaded machine, a poll can time out
+			out, err := execute(strings.Fields("read -c 1 --rate 20 --keys 2 -d 600ms --warmup 0s --json - -q -s " + address)...)
+			if strings.Count(out, `"reason"`) != want {
+				return errors.Join(err, errors.New(out))
+			}
+			return nil
+		})
+	}
+}

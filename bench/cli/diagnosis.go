@@ -36,11 +36,11 @@ func (f *flags) watch(ctx context.Context) *bottleneck.Watcher {
 	defer cancel()
 	operator := f.httpClient()
 	defer operator.CloseIdleConnections() // the load may need every connection that maxClientCnxns allows
-	find := adminport.FindClientPort
+	d := discovery{find: adminport.FindClientPort}
 	if f.goal != "" {
-		find = adminport.Find // only a search also tries the default admin port
+		d = fullDiscovery
 	}
-	ports, err := f.adminPorts(ctx, operator, find)
+	ports, err := f.adminPorts(ctx, operator, d)
 	w.Disconnect = operator.CloseIdleConnections
 	w.Unreached = max(0, len(slices.Compact(slices.Sorted(slices.Values(f.cfg.Servers))))-len(ports))
 	if err == nil && f.goal == "" {

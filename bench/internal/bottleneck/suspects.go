@@ -34,7 +34,10 @@ var serverCauses = map[string]suspect{
 	"followers": {
 		rank: rankFollowers, subject: "slow followers", next: "Check their disks and links; `troupe trace --actors` shows which is slow.",
 	},
-	"leader": {rank: rankLeader, subject: "the wait for the leader", next: "Run `troupe trace --actors` to time each member and link."},
+	"leader": {
+		rank: rankLeader, subject: "the wait for the leader",
+		next: "Include the leader in -s for its diagnosis, or run `troupe trace --actors` to time each member and link.",
+	},
 }
 
 // diagnosed reports whether every server has given a diagnosis.
@@ -163,11 +166,7 @@ func (a *analysis) suspectGenerator() {
 		a.add(rankSilence, load.LimitGenerator, subject,
 			fmt.Sprintf("The generator did not serve its connections for %.1f of %.1f s.", e.GeneratorPausedSeconds, a.Seconds), elsewhere)
 	case o.LimitedBy == load.LimitWindow:
-		evidence := "Requests that were due waited for a free slot."
-		if !o.Workload {
-			evidence += fmt.Sprintf(" -w %d allows only %s.", a.Window, messages.Plural(a.Window*a.Sessions, "outstanding request"))
-		}
-		a.add(rankSetting, o.LimitedBy, "its window", evidence, sentence(o.Remedy(o.LimitedBy)))
+		a.suspectWindow()
 	case o.LimitedBy == load.LimitKeys:
 		a.add(rankSetting, o.LimitedBy, "the number of keys", "Each outstanding request needs unused keys.", sentence(o.Remedy(o.LimitedBy)))
 	case e.GeneratorBusy >= threadSaturated:
@@ -175,10 +174,21 @@ func (a *analysis) suspectGenerator() {
 		machineFull = machineFull && !serversIdle
 	case o.LimitedBy == load.LimitGenerator || (a.missed && o.SendDelay.P99US > a.total.P99US/2):
 		a.add(rankSaturated, load.LimitGenerator, subject, "It sent requests up to "+figure.US(o.SendDelay.MaxUS)+" late.", elsewhere)
+	case a.missed && a.OpenLoop != nil && !o.AutoWindow && o.LimitedBy == "" && o.SendDelay.Count < a.total.Count/2:
+		a.suspectWindow() // The rate was reached, but SendDelay omits most requests because they waited for a slot.
 	}
 	if machineFull {
 		a.suspectMachine()
 	}
+}
+
+// suspectWindow adds the window of an open loop.
+func (a *analysis) suspectWindow() {
+	evidence := "Requests that were due waited for a free slot."
+	if !a.OpenLoop.Workload {
+		evidence += fmt.Sprintf(" -w %d allows only %s.", a.Window, messages.Plural(a.Window*a.Sessions, "outstanding request"))
+	}
+	a.add(rankSetting, load.LimitWindow, "its window", evidence, sentence(a.OpenLoop.Remedy(load.LimitWindow)))
 }
 
 // suspectMachine adds a machine without idle CPUs, on which the generator and a server run.

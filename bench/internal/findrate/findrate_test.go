@@ -91,6 +91,7 @@ func TestSearchSurvivesOneNoisyStep(t *testing.T) {
 
 func TestRunReportsHowTheSearchEnded(t *testing.T) {
 	fast := func() *load.Result { return measured(1000, time.Millisecond) }
+	first := false // each rejected rate has two steps
 	for _, c := range []struct {
 		name         string
 		above        float64 // the steps up to this rate meet the goal
@@ -104,6 +105,15 @@ func TestRunReportsHowTheSearchEnded(t *testing.T) {
 			return r, nil
 		}, "/s) generator", ""},
 		{"interrupted", 4000, func(cancel func()) (*load.Result, error) { cancel(); return fast(), nil }, "so far that meets", ""},
+		{"no rejected rate", 4000, func(cancel func()) (*load.Result, error) { cancel(); return fast(), nil }, "conclusion: (at 4,000/s)", ""},
+		{"the steps disagree", 4000, func(func()) (*load.Result, error) {
+			r := measured(1000, time.Second)
+			first = !first
+			if first {
+				r.OpenLoop.LimitedBy = load.LimitGenerator
+			}
+			return r, nil
+		}, "/s) generator", ""},
 		{"server gone", 4000, func(func()) (*load.Result, error) { return nil, errors.New("refused") }, "4,000", "refused"},
 		{"wrong reply", 4000, func(func()) (*load.Result, error) { return &load.Result{Wrong: 1}, nil }, "4,000", "wrong"},
 	} {

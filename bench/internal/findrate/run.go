@@ -85,10 +85,11 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	return r, err
 }
 
-// conclusion returns that of the step that rejected the lowest rate, or nil if no rate was rejected.
+// conclusion returns that of the step that determined LimitedBy or, if no rate was rejected, of the last step. It may return nil.
 func (r *Report) conclusion() *load.Conclusion {
 	for _, step := range slices.Backward(r.Steps) {
-		if step.Rate == r.RejectedRate && !step.Met && step.Result.Conclusion != nil {
+		decisive := r.RejectedRate == 0 || (step.Rate == r.RejectedRate && step.LimitedBy == r.LimitedBy)
+		if decisive && step.Result.Conclusion != nil {
 			c := *step.Result.Conclusion
 			c.Text = "(at " + figure.Value(step.Rate) + "/s) " + c.Text
 			return &c
