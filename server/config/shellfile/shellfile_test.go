@@ -27,8 +27,6 @@ func TestRead(t *testing.T) {
 		{`A=\$x\ y`, "A=$x y"},
 		{`A="5\% \"q\""`, `A=5\% "q"`},
 		{"A=1\r\nB=2\r\n", "A=1 B=2"},
-		{"# comment\rA=1\rB=2\r", "A=1 B=2"},
-		{"# comment\rA=1\rB=2\n", "A=1 B=2"},
 		{"A=$", "A=$"},
 		{"set -e\nA=", "A="},
 
@@ -59,10 +57,25 @@ func TestRead(t *testing.T) {
 	}
 }
 
+func TestEveryMixOfLineEnds(t *testing.T) {
+	ends := []string{"\n", "\r\n", "\r"}
+	for _, first := range ends {
+		for _, second := range ends {
+			for _, third := range ends {
+				text := "#!/bin/sh" + first + "A=1 # comment" + second + "B=2" + third
+				r := Read(text, func(string) string { return "" })
+				if !maps.Equal(r.Variables, map[string]string{"A": "1", "B": "2"}) || r.Odd != nil {
+					t.Errorf("%q: got %+v", text, r)
+				}
+			}
+		}
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	f.Add("export A=\"$B\\\n ${C:-d}\" #\nif x; then fi")
 	f.Fuzz(func(t *testing.T, text string) {
-		lines := 1 + strings.Count(text, "\n")
+		lines := 1 + strings.Count(text, "\n") + strings.Count(text, "\r")
 		for _, line := range Read(text, func(string) string { return "" }).Odd {
 			if line < 1 || line > lines {
 				t.Fatalf("line %d of %d is odd", line, lines)

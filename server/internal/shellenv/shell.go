@@ -99,10 +99,8 @@ func (s *Shell) Variables() map[string]Variable { return s.vars }
 func (s *Shell) Skipped() []Gap { return s.skipped }
 
 func (s *Shell) source(path string, text []byte, args []string) status {
-	decoded := strings.ReplaceAll(string(messages.DecodeText(text)), "\r\n", "\n")
-	if !strings.Contains(strings.TrimRight(decoded, "\n"), "\n") { // the lines of such a file may end with a carriage return alone
-		decoded = strings.ReplaceAll(decoded, "\r", "\n")
-	}
+	// Editors show a carriage return as the end of a line, so a comment must not hide the text after it.
+	decoded := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(messages.DecodeText(text)))
 	return s.inFrame(script{path: path, text: decoded}, args, s.runScript)
 }
 
