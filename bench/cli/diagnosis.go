@@ -36,11 +36,7 @@ func (f *flags) watch(ctx context.Context) *bottleneck.Watcher {
 	defer cancel()
 	operator := f.httpClient()
 	defer operator.CloseIdleConnections() // the load may need every connection that maxClientCnxns allows
-	d := discovery{find: adminport.FindClientPort}
-	if f.goal != "" {
-		d = fullDiscovery
-	}
-	ports, err := f.adminPorts(ctx, operator, d)
+	ports, err := f.adminPorts(ctx, operator, f.goal != "")
 	w.Disconnect = operator.CloseIdleConnections
 	w.Unreached = max(0, len(slices.Compact(slices.Sorted(slices.Values(f.cfg.Servers))))-len(ports))
 	if err == nil && f.goal == "" {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/way"
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
@@ -64,7 +63,7 @@ func (f *flags) runLatency(c *cobra.Command) error {
 	if f.admin == "" && strings.HasPrefix(f.identifyServers(ctx), "ZooKeeper") { // the list is sorted, so it has no Troupe
 		return f.writeOutcome(c, errors.New("ZooKeeper does not report latency by stage; measure the total with `troupe bench write`"))
 	}
-	ports, err := f.adminPorts(ctx, f.httpClient(), fullDiscovery)
+	ports, err := f.adminPorts(ctx, f.httpClient(), true)
 	if err != nil {
 		return f.writeOutcome(c, err)
 	}
@@ -87,11 +86,12 @@ func (f *flags) httpClient() *http.Client {
 	return connect.HTTPOptions{TLS: f.cfg.Access.TLS, SASL: f.cfg.Access.SASL, Credentials: credentials, NamedAdmin: f.admin != ""}.Client()
 }
 
-// adminPorts returns the ports in --admin, or else those of the servers under test and of their leader.
-func (f *flags) adminPorts(ctx context.Context, operator *http.Client, d discovery) (ports []*adminport.Port, err error) {
+// adminPorts returns the ports in --admin, or else those of the servers under test and of their leader. See [discovery] for thorough.
+func (f *flags) adminPorts(ctx context.Context, operator *http.Client, thorough bool) (ports []*adminport.Port, err error) {
 	o := adminport.Options{Servers: strings.Join(f.cfg.Servers, ","), HTTP: operator}
 	if f.admin == "" {
-		return d.memberPorts(ctx, o, f.cfg.Servers)
+		d := discovery{thorough: thorough, options: o}
+		return d.memberPorts(ctx, f.cfg.Servers)
 	}
 	for _, o.Admin = range strings.Split(f.admin, ",") {
 		if o.Admin == "" {
@@ -105,64 +105,6 @@ func (f *flags) adminPorts(ctx context.Context, operator *http.Client, d discove
 			return nil, err
 		}
 		ports = append(ports, port)
-	}
-	return ports, nil
-}
-
-// membership is the part of a status report that identifies the servers.
-type membership struct {
-	Asked, Leader messages.ServerID
-	Members       []struct {
-		ID            messages.ServerID
-		ClientAddress string `json:"client_address"`
-	}
-}
-
-// address returns a member's client address, or "" if it is unknown.
-func (r membership) address(id messages.ServerID) string {
-	for _, m := range r.Members {
-		if m.ID == id {
-			return m.ClientAddress
-		}
-	}
-	return ""
-}
-
-// discovery specifies which ports besides those of the servers under test may be contacted.
-type discovery struct {
-	find func(context.Context, adminport.Options) (*adminport.Port, error)
-	// anyLeader adds the leader even if the server that names it was reached at another address than its own. Behind a tunnel or NAT,
-	// the leader's address may belong to an unrelated server, which would receive the credentials.
-	anyLeader bool
-}
-
-// fullDiscovery is for the runs whose results consist of the servers' reports.
-var fullDiscovery = discovery{find: adminport.Find, anyLeader: true}
-
-// memberPorts returns one port for each of the servers that responds, and for their leader if its client address is reachable.
-func (d discovery) memberPorts(ctx context.Context, o adminport.Options, servers []string) (ports []*adminport.Port, failed error) {
-	seen, tried := map[messages.ServerID]bool{}, map[string]bool{"": true}
-	add := func(server string) (r membership) {
-		o.Servers, tried[server] = server, true
-		port, err := d.find(ctx, o)
-		if err == nil {
-			err = port.Get(ctx, "/status", nil, &r)
-		}
-		if failed = errors.Join(failed, err); err == nil && !seen[r.Asked] {
-			seen[r.Asked], ports = true, append(ports, port)
-		}
-		return r
-	}
-	loopback := strings.NewReplacer("localhost:", "127.0.0.1:")
-	for _, server := range servers {
-		r := add(server)
-		direct := loopback.Replace(server) == loopback.Replace(r.address(r.Asked))
-		if leader := r.address(r.Leader); (direct || d.anyLeader) && !seen[r.Leader] && !tried[leader] {
-			add(leader)
-		}
-	}
-	if len(ports) == 0 {
-		return nil, failed
 	}
 	return ports, nil
 }

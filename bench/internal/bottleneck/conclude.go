@@ -91,11 +91,10 @@ func conclude(r *load.Result, d diagnoses, missed bool) *load.Conclusion {
 		evidence = append(evidence, s.evidence)
 		next = append(next, s.next)
 	}
-	c.Text = lead + strings.Join(subjects, " or by ")
-	if len(subjects) > 1 {
-		c.Text += "; the evidence cannot separate them"
+	c.Text = lead + subjects[0] + "."
+	if last := len(subjects) - 1; last > 0 {
+		c.Text = lead + strings.Join(subjects[:last], ", by ") + " or by " + subjects[last] + "; the evidence cannot separate them."
 	}
-	c.Text += "."
 	c.Evidence = joinSentences(evidence)
 	c.Next = joinSentences(next)
 	return c
@@ -172,7 +171,7 @@ func (a *analysis) moreLoad() string {
 	}
 	switch a.Scenario {
 	case "replay":
-		return "For more load, raise --speed or --copies."
+		return "For more load, raise --copies, or --speed if it is not max."
 	case "idle", "churn", "queue":
 		return "For more load, raise -c."
 	case "lock", "barrier", "storm":

@@ -26,7 +26,7 @@ const (
 // serverCauses translates the diagnoses of a server.
 var serverCauses = map[string]suspect{
 	"paused": {rank: rankPaused, subject: "pauses of a server", next: "Raise that server's CPU quota, or move other work off its machine."},
-	"disk":   {rank: rankDelay, subject: "a server's disk", next: "Use servers with a faster disk, or send more writes concurrently."},
+	"disk":   {rank: rankDelay, subject: "a server's disk", next: "Check that disk with `iostat -x 1`, or use a faster one."},
 	"stage":  {rank: rankDelay, subject: "a slow stage", next: "Speed up that stage; `troupe trace --actors` shows its time per request."},
 	"stuck":  {rank: rankDelay, subject: "a stuck actor", next: "Read that server's log, and run `troupe status --actors`."},
 	"limit":  {rank: rankDelay, subject: "a client limit", next: "Run `troupe limit list`, and check whether a limit should cover this load."},
@@ -34,10 +34,7 @@ var serverCauses = map[string]suspect{
 	"followers": {
 		rank: rankFollowers, subject: "slow followers", next: "Check their disks and links; `troupe trace --actors` shows which is slow.",
 	},
-	"leader": {
-		rank: rankLeader, subject: "the wait for the leader",
-		next: "Include the leader in -s for its diagnosis, or run `troupe trace --actors` to time each member and link.",
-	},
+	"leader": {rank: rankLeader, subject: "the wait for the leader", next: "Run `troupe trace --actors` to time each member and link."},
 }
 
 // diagnosed reports whether every server has given a diagnosis.
@@ -72,6 +69,10 @@ func (a *analysis) suspectServers() {
 			c := serverCauses["limit"]
 			a.add(rankSilence, "limit", c.subject, "Replies stopped, and a limit blocks requests.", c.next)
 		}
+	}
+	// A server reports a slow part only after several delays, so a short run proves nothing about the parts that it does not report.
+	if a.Seconds < pollInterval.Seconds() && a.slow() && a.diagnosed() && a.highest() <= rankLeader {
+		a.suspects, a.diagnoses = nil, diagnoses{missing: tooShort}
 	}
 }
 
@@ -110,7 +111,7 @@ func (a *analysis) suspectNetwork() {
 	if a.notablePause(e.SilentSeconds) && a.total.MinUS < slowUS && !explained {
 		a.add(rankSilence, "paused", "a pause of a server", fmt.Sprintf("Nothing arrived for %.1f of %.1f s.", e.SilentSeconds, a.Seconds),
 			"Search the servers' logs for a pause, a slow fsync or an election.")
-		a.add(rankSilence, "network", "an outage of the network", "", "")
+		a.add(rankSilence, "network", "an outage of the network", "", "If they show none, check the network with `ping`.")
 	}
 	// Replies also wait while the generator is too busy to read them, or while the server is paused.
 	if e.GeneratorBusy >= 0.5 || e.SilentSeconds >= a.Seconds/2 || a.Answers == 0 {

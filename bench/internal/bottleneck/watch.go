@@ -22,7 +22,8 @@ const (
 	// MinRun is the length below which a measurement is not worth the second that a server needs for its diagnosis.
 	MinRun = 250 * time.Millisecond
 	// NeedsRole is the advice after a denied request.
-	NeedsRole = "Repeat the run as a user with the role viewer, which adds the servers' diagnosis."
+	NeedsRole = "Repeat the run as a user with the role viewer (see `troupe help security`), which adds the servers' diagnosis."
+	tooShort  = "Measure for several seconds, so that the servers can give their diagnosis."
 )
 
 // Watcher collects the servers' diagnoses of consecutive measurements. Its methods must be called from one goroutine.
@@ -113,7 +114,7 @@ func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}
 	w.turn.Lock()
 	defer w.turn.Unlock()
 	if w.Delay > 0 && !wait(w.Delay, ended) {
-		d.missing = "Measure for several seconds, so that the servers can give their diagnosis."
+		d.missing = tooShort
 		return
 	}
 	d.servers, d.missing = make([]server, len(w.Ports)+w.Unreached), "Check the servers with `troupe status`."

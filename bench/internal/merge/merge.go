@@ -146,6 +146,8 @@ func combine(parts []*load.Result) *load.Result {
 		}
 		m.Conclusion = load.ConclusionOf(parts)
 		m.Conclusion.Evidence += " This describes the first generator that failed, or else the slowest."
+	} else if load.ConclusionOf(parts) != nil {
+		note("a file comes from release 0.5 or earlier, so the total has neither a conclusion nor bytes per second")
 	}
 	m.Series = mergeSeries(parts, total)
 	addUsage(m, parts)

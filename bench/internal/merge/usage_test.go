@@ -27,3 +27,10 @@ func TestMergeKeepsVersionsAndWarnings(t *testing.T) {
 		t.Errorf("another process: disturbed %v, warnings %q, version %q", m.Disturbed, m.Warnings, m.ServerVersion)
 	}
 }
+
+func TestMergeExplainsAMissingConclusion(t *testing.T) {
+	m, err := mergeWith(func(b *load.Result) { b.Conclusion = &load.Conclusion{Text: "The run was limited by its window."} })
+	if err != nil || m.Conclusion != nil || !strings.Contains(strings.Join(m.MergeNotes, "\n"), "neither a conclusion") {
+		t.Errorf("got %+v, error %v", m, err)
+	}
+}
