@@ -17,6 +17,11 @@ func checkMixedLogic(t *Tree, _ *Policy) []Finding {
 	return inNewLines(t, "mixed-logic", "mixes && and ||; put the && and its operands in parentheses.")
 }
 
+// checkMultiAssign reports new statements that assign several values which do not have to be assigned together.
+func checkMultiAssign(t *Tree, _ *Policy) []Finding {
+	return inNewLines(t, "multi-assign", "assigns several values in one statement; write one statement for each.")
+}
+
 func findIfActions(f *File) (found []occurrence) {
 	ast.Inspect(f.Syntax, func(n ast.Node) bool {
 		init, conditions := header(n)
@@ -107,4 +112,38 @@ func findMixedLogic(f *File) (found []occurrence) {
 		return true
 	})
 	return found
+}
+
+// findMultiAssigns finds the assignments and variable declarations that have several expressions on the right, apart from swaps and
+// rotations. It skips the init and post statements of a loop, because a loop with two variables has no other place to set them.
+func findMultiAssigns(f *File) (found []occurrence) {
+	inLoopHeader := map[ast.Stmt]bool{}
+	ast.Inspect(f.Syntax, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.ForStmt:
+			inLoopHeader[n.Init] = true
+			inLoopHeader[n.Post] = true
+		case *ast.AssignStmt:
+			if len(n.Rhs) > 1 && !inLoopHeader[n] && !slices.Equal(sortedTexts(n.Lhs), sortedTexts(n.Rhs)) {
+				found = append(found, occurrenceAt(f, n.Pos(), n.TokPos))
+			}
+		case *ast.GenDecl:
+			for _, spec := range n.Specs {
+				if v, ok := spec.(*ast.ValueSpec); ok && n.Tok == token.VAR && len(v.Values) > 1 {
+					found = append(found, occurrenceAt(f, v.Pos(), v.Pos()))
+				}
+			}
+		}
+		return true
+	})
+	return found
+}
+
+// sortedTexts returns the source text of each expression, in alphabetical order.
+func sortedTexts(list []ast.Expr) (texts []string) {
+	for _, e := range list {
+		texts = append(texts, types.ExprString(e))
+	}
+	slices.Sort(texts)
+	return texts
 }

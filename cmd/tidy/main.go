@@ -3,19 +3,24 @@ package main
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 )
 
 // main prints every finding of the repository around the working directory and exits 1 if there is one.
 func main() {
-	list := flag.Bool("fingerprints", false, "print the content of "+oldLinesList+" for this source tree instead of checking it")
+	rule := flag.String("fingerprints", "", "print the entries of this `rule` in "+oldLinesList+" for the source tree instead of checking it")
 	flag.Parse()
+	if *rule != "" && newLineRules[*rule] == nil {
+		exitOn(fmt.Errorf("-fingerprints: %q is not a rule for new lines; use one of %q", *rule, slices.Sorted(maps.Keys(newLineRules))))
+	}
 	root, err := findRoot(".")
 	exitOn(err)
 	tree, err := ReadTree(root)
 	exitOn(err)
-	if *list {
-		fmt.Print(listOldLines(tree))
+	if *rule != "" {
+		fmt.Print(listOldLines(tree, *rule))
 		return
 	}
 	os.Exit(report(Check(tree, DefaultPolicy())))

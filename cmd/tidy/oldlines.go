@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"go/token"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 )
@@ -11,11 +13,6 @@ import (
 // oldLinesList has the fingerprints of the lines that predate the rules for new lines. It is a file so that these rules also work in
 // an archive or a shallow clone.
 const oldLinesList = "cmd/tidy/oldlines.txt"
-
-const oldLinesHeader = `# The fingerprints of the lines in commit 1280ed43 that break the rules if-action and mixed-logic.
-# Do not add entries or update the paths: a line stays exempt when it moves.
-# If one of these rules changes, build tidy and run it with -fingerprints in a checkout of that commit.
-`
 
 // occurrence is a place that breaks a rule for new lines.
 type occurrence struct {
@@ -33,39 +30,60 @@ func occurrenceAt(f *File, pos, other token.Pos) occurrence {
 }
 
 // newLineRules maps the name of each rule for new lines to the function that finds its occurrences.
-var newLineRules = map[string]func(*File) []occurrence{"if-action": findIfActions, "mixed-logic": findMixedLogic}
+var newLineRules = map[string]func(*File) []occurrence{
+	"if-action":    findIfActions,
+	"mixed-logic":  findMixedLogic,
+	"multi-assign": findMultiAssigns,
+}
 
-// listOldLines returns the content of oldLinesList that exempts all occurrences in the tree. Each line has a rule, a path and fingerprints.
-func listOldLines(t *Tree) string {
-	var lines []string
-	for rule, find := range newLineRules {
-		t.Go(func(f *File) {
-			var fingerprints []string
-			for _, o := range find(f) {
-				fingerprints = append(fingerprints, o.fingerprint)
+// listOldLines returns the lines of oldLinesList that exempt all occurrences of a rule of newLineRules in the tree. Each line has the
+// rule, a directory, and the names of its files, each followed by its fingerprints.
+func listOldLines(t *Tree, rule string) string {
+	byDir := map[string][]string{}
+	t.Go(func(f *File) {
+		dir := path.Dir(f.Path)
+		for i, o := range newLineRules[rule](f) {
+			if i == 0 {
+				byDir[dir] = append(byDir[dir], path.Base(f.Path))
 			}
-			if len(fingerprints) > 0 {
-				lines = append(lines, fmt.Sprintln(rule, f.Path, strings.Join(fingerprints, " ")))
-			}
-		})
+			byDir[dir] = append(byDir[dir], o.fingerprint)
+		}
+	})
+	var list strings.Builder
+	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
+		fmt.Fprintln(&list, rule, dir, strings.Join(byDir[dir], " "))
 	}
-	slices.Sort(lines)
-	return oldLinesHeader + strings.Join(lines, "")
+	return list.String()
+}
+
+// readOldLines returns the paths that oldLinesList has for each fingerprint of a rule.
+func readOldLines(t *Tree, rule string) map[string][]string {
+	paths := map[string][]string{}
+	list := t.byPath[oldLinesList]
+	if list == nil {
+		return paths
+	}
+	for _, line := range list.Lines {
+		fields := strings.Fields(line)
+		if len(fields) < 2 || fields[0] != rule {
+			continue
+		}
+		var file string
+		for _, field := range fields[2:] {
+			if strings.HasSuffix(field, ".go") {
+				file = path.Join(fields[1], field)
+			} else {
+				paths[field] = append(paths[field], file)
+			}
+		}
+	}
+	return paths
 }
 
 // inNewLines returns a finding with the text for each occurrence of the rule that oldLinesList does not exempt. Each fingerprint exempts
 // one occurrence in any file, so a moved line stays old and a copy is new. The listed file has priority, so that the copy is reported.
 func inNewLines(t *Tree, rule, text string) (found []Finding) {
-	unused := map[string][]string{} // the listed paths by fingerprint
-	if list := t.byPath[oldLinesList]; list != nil {
-		for _, line := range list.Lines {
-			if fields := strings.Fields(line); len(fields) > 2 && fields[0] == rule {
-				for _, fingerprint := range fields[2:] {
-					unused[fingerprint] = append(unused[fingerprint], fields[1])
-				}
-			}
-		}
-	}
+	unused := readOldLines(t, rule)
 	var elsewhere []occurrence
 	t.Go(func(f *File) {
 		for _, o := range newLineRules[rule](f) {

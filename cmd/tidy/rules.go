@@ -42,6 +42,7 @@ var rules = []Rule{
 	{"line-length", checkLineLength},
 	{"if-action", checkIfAction},
 	{"mixed-logic", checkMixedLogic},
+	{"multi-assign", checkMultiAssign},
 	{"gofmt", checkGofmt},
 	{"leftover", checkLeftover},
 	{"machine-path", checkMachinePath},
