@@ -10,8 +10,8 @@ export CGO_ENABLED=1
 indirect='server/e2e actors actors/actortest actors/connection actors/request actors/stage cluster messages server/config server/loopback
 server/e2e persistence persistence/disk persistence/tree persistence/txnlog persistence/zookeeper
 server/e2e persistence/internal/logend persistence/internal/quarantine persistence/internal/smallfile
-server/e2e actors/internal/failover server/admin/access server/admin/command server/admin/probes server/servertest
-server server/backup server/internal/feature server/internal/lineage server/join server/members server/restore
+server/e2e actors/internal/failover server/admin/access server/admin/command server/admin/probes server/restore server/servertest
+server server/backup server/internal/feature server/internal/lineage server/join server/members
 server/client/internal/e2e server/client/clienttest
 server/client/internal/recipetest server/client/recipes
 actors/custom/internal/e2e actors/stagetest
@@ -23,13 +23,16 @@ bench/way bench/internal/bottleneck
 cmd/internal/wrap cmd/internal/job cmd/internal/cmdtest
 cmd/internal/troupe cmd/troupe/recovery actors/security/users server/internal/userstore server/internal/certwatch'
 # Of the package at the start of a line, only the named tests run.
-samples='server TestAllBeginOneEnsemble TestAnyMemberGivesBackups TestBackupsAreSavedOnTime TestRestoreOfARunningEnsemble
+samples='server TestAllBeginOneEnsemble TestAnyMemberGivesBackups TestBackupsAreSavedOnTime
 server/transcript TestReadOnly
 cluster/sim TestOperator
 cmd/internal/troupe TestSecurityRecipe TestStoredUsersInAnEnsemble TestStoredUsersOnAnOpenServer'
 # The longest tests run only without the race detector.
 slow='TestPanicsInAnEnsemble|TestPowerCutsWhileMembersChange|TestThePeerPanics|TestRebuildablePanics|TestMajorityLost|TestGrow'
 slow+='|TestCompareAnEnsemble|TestChartsOutliveAMember'
+slow+='|TestNewEnsembleBeginsWithABackup|TestMemberAwayDuringARestore|TestRestoreChecksEveryMember|TestRestoreEndsIfTheLeaderHangs'
+slow+='|TestConsumerBacklogOutlivesPurging|TestConsumerIsNotifiedOfARestore|TestSnapshotRepairsTheGapOfARestore'
+slow+='|TestReasonsReachEveryMember|TestRejectionsAreLoggedAtALimitedRate|TestEnsembleWithMixedEncodings'
 
 # in_part reports whether the tests of a package belong to this step.
 in_part() { # directory

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"strings"
 	"testing"
@@ -45,6 +46,19 @@ func configOf(t *testing.T, m *servertest.Member) *config.Config {
 		t.Fatal(err)
 	}
 	return conf
+}
+
+// superDigest is the line of zoo.cfg that gives the superuser the password "secret".
+const superDigest = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
+
+// getAsSuper sends a GET request to a member as the superuser.
+func getAsSuper(m *servertest.Member, path string) servertest.Response {
+	return m.HTTP(http.MethodGet, path, "", "Authorization", "digest super:secret")
+}
+
+// post sends a POST request to a member as the superuser.
+func post(m *servertest.Member, path, body string) servertest.Response {
+	return m.HTTP(http.MethodPost, path, body, "Authorization", "digest super:secret", "Content-Type", "application/octet-stream")
 }
 
 // peerAddress returns the member's quorum port and election port.

@@ -1,4 +1,4 @@
-package server_test
+package e2e_test
 
 import (
 	"context"
@@ -129,7 +129,7 @@ func TestConsumerIsNotifiedOfARestore(t *testing.T) {
 			if hasPosition {
 				source, want = leader, "/app /app gap"
 			}
-			if r := post(leader, "/restore", get(source, "/backup").Body); r.Status != 200 {
+			if r := post(leader, "/restore", getAsSuper(source, "/backup").Body); r.Status != 200 {
 				t.Fatalf("%d %s", r.Status, r.Body)
 			}
 			if seen := strings.Join(b.drain(), " "); !strings.HasSuffix(want, seen) || !strings.HasSuffix(seen, "gap") {
@@ -175,7 +175,7 @@ func TestSnapshotRepairsTheGapOfARestore(t *testing.T) {
 	}
 	until("end")
 	create("/app")
-	backup := get(leader, "/backup").Body
+	backup := getAsSuper(leader, "/backup").Body
 	create("/app/undone")
 	if r := post(leader, "/restore", backup); r.Status != 200 {
 		t.Fatalf("%d %s", r.Status, r.Body)

@@ -1,4 +1,4 @@
-package server_test
+package e2e_test
 
 import (
 	"encoding/json"
@@ -41,7 +41,7 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	backup := get(e.Members[0], "/backup").Body
+	backup := getAsSuper(e.Members[0], "/backup").Body
 	if err := c.Delete(ctx, "/app/kept", -1); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestMemberAwayDuringARestore(t *testing.T) {
 	// The restore waits for as long as the limits let a member serve without the leader.
 	keys := servertest.Keys(superDigest, "tickTime=300", "syncLimit=8", "failover.leaderTimeout=1000", "initLimit=20")
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: keys})
-	backup := get(e.Members[0], "/backup").Body
+	backup := getAsSuper(e.Members[0], "/backup").Body
 	c := e.Connect()
 	if _, err := c.Create(t.Context(), "/old", nil, client.Persistent); err != nil {
 		t.Fatal(err)
@@ -169,7 +169,7 @@ func TestRestoreChecksEveryMember(t *testing.T) {
 		defer e.StopAll()
 		small, observer := disk.NewMemFS(), e.Members[3]
 		small.Capacity, observer.FS = 48<<20, small
-		backup := get(e.StartAll().Leader(), "/backup").Body
+		backup := getAsSuper(e.StartAll().Leader(), "/backup").Body
 		for _, path := range []string{"/restore?dry_run", "/restore"} {
 			r := post(e.Members[0], path, backup)
 			if strings.Contains(r.Body, "server 4 was not checked (no response within") {
@@ -193,7 +193,7 @@ func TestRestoreEndsIfTheLeaderHangs(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys(superDigest)})
 	leader, follower := e.Leader(), e.Follower()
-	backup := get(leader, "/backup").Body
+	backup := getAsSuper(leader, "/backup").Body
 	c := follower.Connect()
 	if _, err := c.Create(servertest.Context(t), "/kept", nil, client.Persistent); err != nil {
 		t.Fatal(err)
