@@ -105,6 +105,7 @@ func (a *wrapperActor) Receive(ctx actor.Context) {
 		}
 	case stage.Relink:
 		a.env.Relink(m)
+		a.resumeClosing()
 		a.applyRole(ctx)
 	case engine.Drained:
 		a.step(ctx)

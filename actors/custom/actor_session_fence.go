@@ -23,12 +23,16 @@ import (
 //     precedes every request of the next instance.
 //   - A follower or observer sends it to the leader, where it follows the session's writes. Another session could overtake them, so the
 //     next instance opens none until the old ones have left the tree.
-//   - The request has no reply and is lost with its leader, so it is repeated until the session has left the tree.
+//   - The request has no reply and is lost with its leader, so it is repeated for each new leader, and periodically, until the session has
+//     left the tree.
 
-// The interval between two checks of the tree doubles from minCloseCheck to maxCloseCheck. From then on, each check repeats the request.
+// The interval between two checks of the tree doubles from minCloseCheck to maxCloseCheck. A shutdown waits only two seconds for the
+// result, so the interval then stays at or below maxStoppingCheck. A check repeats a request that is at least closeRetryInterval old.
 const (
-	minCloseCheck = 2 * time.Millisecond
-	maxCloseCheck = time.Second
+	minCloseCheck      = 2 * time.Millisecond
+	maxCloseCheck      = time.Second
+	maxStoppingCheck   = 50 * time.Millisecond
+	closeRetryInterval = time.Second
 )
 
 // sessionFence is the wrapper's state for the sessions of instances that have ended.
@@ -40,6 +44,7 @@ type sessionFence struct {
 	sinceUs int64                // when the last of them was given up
 	round   int                  // identifies the current series of checks
 	timer   engine.Timer
+	sentUs  int64 // when the last request to close them was sent
 
 	stopping bool          // the server is stopping
 	stopped  bool          // the wrapper is stopping
@@ -141,9 +146,21 @@ func (a *wrapperActor) closeOldSessions() {
 	if a.forgetClosedSessions(); len(f.old) == 0 {
 		return
 	}
-	f.round++
-	stopTimer(&f.timer)
 	f.sinceUs = a.env.Clock.MonoUs()
+	a.startClosing()
+}
+
+// resumeClosing repeats the requests after a change of leader, which may have lost them.
+func (a *wrapperActor) resumeClosing() {
+	if len(a.fence.old) > 0 {
+		a.startClosing()
+	}
+}
+
+// startClosing sends the requests and starts a new series of checks.
+func (a *wrapperActor) startClosing() {
+	a.fence.round++
+	stopTimer(&a.fence.timer)
 	a.requestClose()
 	a.checkLater(minCloseCheck)
 }
@@ -159,6 +176,7 @@ func (a *wrapperActor) requestClose() {
 		to = chain[len(chain)-1]
 	}
 	a.env.System.Root.Send(to, requests)
+	a.fence.sentUs = a.env.Clock.MonoUs()
 }
 
 func (a *wrapperActor) checkLater(interval time.Duration) {
@@ -171,10 +189,14 @@ func (a *wrapperActor) checkOldSessions(m checkOldSessions) {
 		return
 	}
 	if a.forgetClosedSessions(); len(a.fence.old) > 0 {
-		if m.interval == maxCloseCheck {
+		if a.env.Clock.MonoUs()-a.fence.sentUs >= closeRetryInterval.Microseconds() {
 			a.requestClose()
 		}
-		a.checkLater(min(2*m.interval, maxCloseCheck))
+		limit := maxCloseCheck
+		if a.fence.stopping {
+			limit = maxStoppingCheck
+		}
+		a.checkLater(min(2*m.interval, limit))
 	}
 	a.admitSessions()
 }
