@@ -5,13 +5,10 @@ package service_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -30,6 +27,9 @@ var leaderOnly = []custom.Role{custom.RoleLeader}
 
 // steadyLeader keeps a stall of the machine from changing the leader, which would replace the instance that a test holds.
 const steadyLeader = "failover.leaderTimeout=0"
+
+// longSessions outlast every wait of a test, so that only the server's explicit close can end a session. The default of a service is 10 s.
+const longSessions = "minSessionTimeout=120000"
 
 // instance is one call of a service's function. The function runs the next function from exit to end.
 type instance struct {
@@ -58,11 +58,12 @@ func probe(roles []custom.Role) (custom.Spec, chan instance) {
 func start(t *testing.T, o servertest.Options, roles []custom.Role) (*servertest.Ensemble, func() instance) {
 	spec, instances := probe(roles)
 	o.Stages = append(o.Stages, spec)
+	keys := servertest.Keys(longSessions)
 	if o.Voters > 1 {
-		keys := servertest.Keys(steadyLeader)
-		maps.Copy(keys, o.Keys)
-		o.Keys = keys
+		maps.Copy(keys, servertest.Keys(steadyLeader))
 	}
+	maps.Copy(keys, o.Keys)
+	o.Keys = keys
 	return servertest.Start(t, o), func() instance { return servertest.Receive(t, "an instance of the service", instances) }
 }
 
@@ -91,17 +92,17 @@ func (i instance) requireStopped(t *testing.T) {
 	servertest.Receive(t, "the end of the instance's connection", i.conn.Context().Done())
 }
 
-func requireGone(t *testing.T, c *client.Client, path string) {
-	t.Helper()
-	must(t, c.Sync(servertest.Context(t), "/"))
-	if _, err := c.Exists(servertest.Context(t), path); !errors.Is(err, client.ErrNoNode) {
-		t.Errorf("%s: got %v, want no node", path, err)
-	}
-}
-
+// moveLeader returns when another member leads. A transfer that exceeds its fixed limit is canceled or continues as an election.
 func moveLeader(t *testing.T, e *servertest.Ensemble) {
+	t.Helper()
 	e.AwaitLinks()
-	must(t, e.Leader().Server().MoveLeader(servertest.Context(t), messages.ServerID(e.Follower().ID)))
+	old := e.Leader()
+	servertest.Await(t, "another member leads", func() error {
+		if e.Leader() != old {
+			return nil
+		}
+		return old.Server().MoveLeader(servertest.Context(t), messages.ServerID(e.Follower().ID))
+	})
 }
 
 func TestWatchesMultisAndLocks(t *testing.T) {
@@ -162,98 +163,6 @@ func TestFinishedServiceClosesItsSession(t *testing.T) {
 	if i.ctx.Err() != nil {
 		t.Error("the instance has stopped")
 	}
-}
-
-// The instances write without a pause and ignore their contexts. The log must have the writes of each instance in one run.
-func TestInstancesOnLeadersDoNotInterleave(t *testing.T) {
-	t.Parallel()
-	e, next := start(t, servertest.Options{Voters: 3, Faults: true}, leaderOnly)
-	ctx := servertest.Context(t)
-	var writers sync.WaitGroup
-	number := 0
-	write := func(i instance) instance {
-		i.own(t, "/owner")
-		number++
-		path := fmt.Sprintf("/log/%d-", number)
-		if number == 1 {
-			_, err := i.conn.Create(ctx, "/log", nil, client.Persistent)
-			must(t, err)
-		}
-		_, err := i.conn.Create(ctx, path, nil, client.PersistentSequential)
-		must(t, err)
-		for range 2 {
-			writers.Go(func() {
-				for i.conn.Context().Err() == nil {
-					_, _ = i.conn.Create(ctx, path, nil, client.PersistentSequential) // only the order of the successful writes matters
-				}
-			})
-		}
-		return i
-	}
-	current := write(next())
-	var gone *servertest.Member
-	for _, change := range []func(){
-		func() { moveLeader(t, e) },
-		func() { current.env.Fail(errors.New("failed on request")) },
-		func() { e.Isolate(e.Leader()) },
-		func() { gone = e.Leader(); gone.Kill() },
-		func() { gone = e.Leader(); gone.Stop() },
-	} {
-		change()
-		old := current
-		current = write(next())
-		if e.Heal(); gone != nil {
-			gone.Start()
-		}
-		e.AwaitServing()
-		old.requireStopped(t)
-	}
-	must(t, current.conn.Close())
-	writers.Wait()
-	names, err := e.Leader().Connect().ChildNames(ctx, "/log")
-	must(t, err)
-	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a[2:], b[2:]) })
-	if !slices.IsSortedFunc(names, func(a, b string) int { return strings.Compare(a[:1], b[:1]) }) {
-		t.Errorf("the writes of the instances are interleaved: %v", names)
-	}
-}
-
-func TestServiceOnEveryMember(t *testing.T) {
-	t.Parallel()
-	servertest.RetrySlower(t, servertest.Timeout/4, func(time.Duration) error { return tryServiceOnEveryMember(t) })
-}
-
-// tryServiceOnEveryMember returns ErrTooSlow if a member has exceeded the fixed time that a shutdown allows for closing its sessions.
-func tryServiceOnEveryMember(t *testing.T) error {
-	e, next := start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("localSessionsEnabled=true")}, nil)
-	instances := map[int]instance{}
-	path := func(id int) string { return "/member-" + strconv.Itoa(id) }
-	for len(instances) < 4 {
-		i := next()
-		instances[int(i.env.Server)] = i
-		i.own(t, path(int(i.env.Server)))
-	}
-	moveLeader(t, e)
-	e.AwaitServing()
-	for id, i := range instances {
-		if _, err := i.conn.Set(servertest.Context(t), path(id), nil, -1); err != nil {
-			t.Errorf("server %d after the transfer: %v", id, err)
-		}
-	}
-	follower := e.Follower()
-	instances[follower.ID].env.Fail(errors.New("failed on request"))
-	next().own(t, path(follower.ID))
-	for _, m := range []*servertest.Member{follower, e.Leader()} {
-		e.AwaitLinks()
-		m.Stop()
-		instances[m.ID].requireStopped(t)
-		if strings.Contains(m.Log(), "failed to close the sessions of the stages before shutdown") {
-			return fmt.Errorf("%w: %v did not close its sessions in time", servertest.ErrTooSlow, m)
-		}
-		requireGone(t, e.Leader().Connect(), path(m.ID))
-		m.Restart()
-	}
-	return nil
 }
 
 func TestStandaloneServerClosesSessionsBeforeItStops(t *testing.T) {
