@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
@@ -22,6 +23,7 @@ var (
 	sequenceSample = flag.Int("sequences.sample", 0, "instead, run this many random sequences of that length")
 	sequenceSeed   = flag.Uint64("sequences.seed", 1, "seed of the sample")
 	sequenceOnly   = flag.String("sequences.only", "", "instead, run the sequence with this name, and print the servers' logs")
+	sequenceFile   = flag.String("sequences.journal", "", "file that keeps the results, so that an interrupted enumeration resumes")
 )
 
 // route is an origin and the steps from it.
@@ -92,14 +94,24 @@ func isEdit(s step) bool {
 // travelAll runs routes on all CPUs, and reports each problem at once. It begins with the last ones, whose origins are the most complex.
 func travelAll(t *testing.T, routes []route, log io.Writer) []routeEnd {
 	t.Helper()
+	return travelWith(t, routes, func(r route) routeEnd { return r.travel(log) })
+}
+
+// travelWith is travelAll with another source of the results.
+func travelWith(t *testing.T, routes []route, travel func(route) routeEnd) []routeEnd {
+	t.Helper()
+	var finished atomic.Int64
 	ends, work := make([]routeEnd, len(routes)), make(chan int)
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for i := range work {
-				ends[i] = routes[i].travel(log)
+				ends[i] = travel(routes[i])
 				if ends[i].problem != "" {
 					t.Error(ends[i].problem)
+				}
+				if n := finished.Add(1); n%1000 == 0 {
+					t.Logf("%d of %d runs", n, len(routes))
 				}
 			}
 		})
@@ -151,6 +163,10 @@ func TestMembershipRegressions(t *testing.T) {
 
 func enumerateRoutes(t *testing.T, report func(a routeEnd, sequences int)) {
 	t.Helper()
+	travel := func(r route) routeEnd { return r.travel(nil) }
+	if *sequenceFile != "" {
+		travel = openRouteJournal(t, *sequenceFile, travel).travel
+	}
 	var routes []route
 	var weights []int // the number of sequences that each route stands for
 	for _, g := range origins() {
@@ -173,7 +189,7 @@ func enumerateRoutes(t *testing.T, report func(a routeEnd, sequences int)) {
 				missing, missingKeys = append(missing, routes[i]), append(missingKeys, key)
 			}
 		}
-		for i, a := range travelAll(t, missing, nil) {
+		for i, a := range travelWith(t, missing, travel) {
 			known[missingKeys[i]] = a
 		}
 		arrived, sums := keys, weights
