@@ -17,8 +17,8 @@ const module = "github.com/troupekeeper/troupe/"
 // fixtures are the packages that a test may use besides those for users: test kits, the wire formats of fake servers and clients, and
 // the tree and the configuration, whose types occur in the signatures for users.
 var fixtures = []string{
-	"actors/actortest/slowtest", "actors/security/tlsconfig/certtest", "bench/benchtest", "bench/wire", "messages/jute",
-	"persistence/tree", "server/config", "server/freeport", "server/servertest",
+	"actors/actortest/slowtest", "actors/actortest/testinput", "actors/security/tlsconfig/certtest", "bench/benchtest", "bench/wire",
+	"messages/jute", "persistence/tree", "server/config", "server/freeport", "server/servertest",
 }
 
 // fixtureFile lets tests fix the client's random delays. Like the test kits, it is taken from the code under test.

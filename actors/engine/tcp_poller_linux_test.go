@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 var alarmEvents = regexp.MustCompile(`(?m)^tfd:\s+\d+ events:\s+([0-9a-f]+)`)
@@ -166,6 +168,7 @@ func TestAlarmFiresRepeatedly(t *testing.T) {
 // gVisor, the kernel of sandboxed containers, has its own implementation of epoll.
 func TestAlarmUnderGVisor(t *testing.T) {
 	t.Parallel()
+	testinput.Uncached()
 	out, err := exec.CommandContext(t.Context(), "runsc", "--root", t.TempDir(), "--ignore-cgroups", "--network=none", "do",
 		os.Args[0], "-test.v", "-test.run=^TestAlarmFiresRepeatedly$").CombinedOutput()
 	if err != nil && !strings.Contains(string(out), "=== RUN") {

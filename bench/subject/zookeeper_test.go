@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 func TestZooConfig(t *testing.T) {
@@ -65,6 +67,7 @@ func zooConfig(t *testing.T, home string, members []Member, at int) string {
 }
 
 func TestZooKeeperInRejectsAnotherFile(t *testing.T) {
+	testinput.Uncached()
 	if _, err := exec.LookPath("java"); err != nil {
 		t.Skip("java is not installed")
 	}

@@ -57,6 +57,9 @@ type Ban struct {
 	Instead string // what to do instead, as a sentence
 }
 
+// testInput imports only the standard library, so the tests of any directory may use it.
+const testInput = "actors/actortest/testinput"
+
 var (
 	// deterministic is the code that must do the same from the same messages: the seeded simulation stands on it.
 	deterministic = []string{"actors", "cluster", "messages", "persistence"}
@@ -68,7 +71,8 @@ var (
 		"actors/security/dns", "actors/security/users")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
 		"cluster/guarantees", "persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest",
-		"server/client/clienttest", "server/servertest", "server/servertest/buckettest", "server/internal/modeltest", "cmd/internal/cmdtest")
+		"server/client/clienttest", "server/servertest", "server/servertest/buckettest", "server/internal/modeltest", "cmd/internal/cmdtest",
+		testInput)
 )
 
 // filesOf returns globs of the Go files that lie in the packages themselves, not in packages below them.
@@ -107,8 +111,9 @@ func DefaultPolicy() *Policy {
 			"server/client/clienttest": {"server", "cluster", "actors", "messages"},
 		},
 		TestsMayImport: map[string][]string{
-			"server/client": {"server"},
-			"bench":         {"server", "actors/custom"}, // its tests plant slow and rejecting stages
+			"persistence":   {testInput},
+			"server/client": {"server", testInput},
+			"bench":         {"server", "actors/custom", testInput}, // its tests plant slow and rejecting stages
 			"cluster/sim":   {"server"},
 		},
 		Inward:    []string{"persistence", "actors", "cluster", "server"},
@@ -137,6 +142,7 @@ func DefaultPolicy() *Policy {
 			{"core-purity", "cluster/internal/peer/addresses.go", "it uses package net only to format addresses"},
 			{"clock", "persistence/tree/borrow.go", "the writer waits only for another goroutine, which a simulation does not have"},
 			{"clock", "persistence/tree/apply_steps_readers.go", "a reader waits only for another goroutine, which a simulation does not have"},
+			{"test-command", ".ci/selftest/cache.sh", "its commands run in a module of their own"},
 			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
 		},

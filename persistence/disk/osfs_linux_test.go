@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 func TestFreeBytesIgnoresTheTransferSize(t *testing.T) {
@@ -22,6 +24,7 @@ func TestFreeBytesIgnoresTheTransferSize(t *testing.T) {
 // mountImage mounts a new file system that only the calling goroutine sees, or skips the test.
 func mountImage(t *testing.T, kind string) (dir string) {
 	t.Helper()
+	testinput.Uncached()
 	runtime.LockOSThread() // never unlocked, so that the namespace ends with the goroutine
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 		t.Skipf("mounting a file system needs root: %v", err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -65,6 +66,7 @@ func settle(ctx context.Context) { pause(ctx, sized(100*time.Millisecond, time.S
 func startSeed(t *testing.T) uint64 {
 	seed := *seedFlag
 	if seed == 0 {
+		testinput.Uncached()
 		seed = uint64(time.Now().UnixNano())
 	}
 	t.Logf("seed %d", seed)

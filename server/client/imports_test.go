@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 const ownModule = "github.com/troupekeeper/troupe"
@@ -13,6 +15,7 @@ const ownModule = "github.com/troupekeeper/troupe"
 // goList returns the distinct words that go list prints for the packages outside the standard library. It does not use the network.
 func goList(t *testing.T, goos, format string, args ...string) []string {
 	t.Helper()
+	testinput.Uncached()
 	list := exec.CommandContext(t.Context(), "go", append([]string{"list", "-f", "{{if not .Standard}}" + format + "{{end}}"}, args...)...)
 	var stderr strings.Builder
 	list.Env, list.Stderr = append(list.Environ(), "GOPROXY=off", "GOOS="+goos, "GOARCH=amd64"), &stderr

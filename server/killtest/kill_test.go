@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -42,6 +43,7 @@ func startSeed() uint64 {
 	if *seedFlag != 0 {
 		return *seedFlag
 	}
+	testinput.Uncached()
 	return uint64(time.Now().UnixNano())
 }
 

@@ -12,6 +12,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 // readClock is the statement of time.Now to which the build adds the offset.
@@ -43,6 +45,12 @@ func mapCalendar() *atomic.Int64 {
 }
 `
 
+// The build uses the directory and the environment from before any test has changed them.
+var (
+	startDir, _ = os.Getwd()
+	startEnv    = os.Environ()
+)
+
 // Calendar is a wall clock that a test can advance for the servers and the commands of Program, and for the ensemble's clients.
 // Monotonic time, and therefore all timers and timeouts, and the modification times of files stay real.
 type Calendar struct {
@@ -55,6 +63,7 @@ type Calendar struct {
 // NewCalendar skips the test if the Go installation does not permit that change.
 func NewCalendar(t testing.TB) *Calendar {
 	t.Helper()
+	testinput.Uncached()
 	dir := t.TempDir()
 	must := func(err error) {
 		t.Helper()

@@ -10,6 +10,7 @@ import (
 	cmap "github.com/orcaman/concurrent-map"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 const (
@@ -34,5 +35,5 @@ func Main(m *testing.M) {
 	}
 	_ = flag.Set("test.parallel", strconv.Itoa(max(parallel, runtime.GOMAXPROCS(0))))
 	debug.SetGCPercent(gcPercent)
-	m.Run()
+	testinput.Run(m)
 }

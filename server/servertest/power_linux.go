@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 const (
@@ -37,6 +39,7 @@ func mountVolume(image, dir string) (*volume, error) {
 	if err := file.Truncate(volumeSize); err != nil {
 		return nil, err
 	}
+	testinput.Uncached()
 	mkfs := exec.Command("mkfs.ext4", "-q", "-b", "4096", "-N", "65536", "-J", "size=16", "-O", "^resize_inode,sparse_super2",
 		"-E", "lazy_itable_init=1,lazy_journal_init=1,nodiscard,num_backup_sb=0", "-d", dir, image)
 	if out, err := mkfs.CombinedOutput(); err != nil {

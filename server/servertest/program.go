@@ -1,9 +1,7 @@
 package servertest
 
 import (
-	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 // Program is a server that runs as a process.
@@ -51,31 +51,7 @@ func Binary(t testing.TB) string {
 	return path
 }
 
-// buildBinary uses go run, which keeps executables in the build cache, so that the tests of all packages share one link. The run that
-// links the binary may still print a temporary path.
-var buildBinary = sync.OnceValues(func() (string, error) {
-	for range 2 {
-		// VCS stamping fails in a repository that belongs to another user.
-		build := exec.Command("go", "run", "-buildvcs=false", "-exec", "echo", "github.com/troupekeeper/troupe/cmd/troupe")
-		var stderr strings.Builder
-		build.Dir, build.Env, build.Stderr = startDir, startEnv, &stderr
-		out, err := build.Output()
-		if err != nil {
-			return "", fmt.Errorf("build the troupe binary: %w\n%s", err, &stderr)
-		}
-		path := strings.TrimSpace(string(out))
-		if _, err := os.Stat(path); err == nil {
-			return path, nil
-		}
-	}
-	return "", errors.New("build the troupe binary: go run did not keep it in the build cache")
-})
-
-// The build uses the directory and the environment from before any test has changed them.
-var (
-	startDir, _ = os.Getwd()
-	startEnv    = os.Environ()
-)
+var buildBinary = sync.OnceValues(func() (string, error) { return testinput.Build("github.com/troupekeeper/troupe/cmd/troupe") })
 
 // ZooKeeper returns Debian's ZooKeeper, and skips the test if that is not installed. If a flag asks for it, as -target zookeeper and
 // -run Procedures/zookeeper do, the test fails instead. The options override the JVM's defaults.
@@ -88,6 +64,7 @@ func ZooKeeper(t testing.TB, jvmOptions ...string) *Program {
 			"log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout\n" +
 			"log4j.appender.CONSOLE.layout.ConversionPattern=%d{ISO8601} %-5p %c: %m%n\n"
 	)
+	testinput.Uncached()
 	java, err := exec.LookPath("java")
 	if err == nil {
 		_, err = os.Stat(jar)

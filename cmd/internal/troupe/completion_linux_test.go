@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -49,6 +50,7 @@ func TestShellsCompletePaths(t *testing.T) {
 		{"fish", []string{"--no-config", "-i"}, "troupe completion fish | source"},
 	} {
 		t.Run(shell.name, func(t *testing.T) {
+			testinput.Uncached()
 			if _, err := exec.LookPath(shell.name); err != nil {
 				t.Skip(err)
 			}

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 // TestServiceFile checks that systemd accepts the unit, and that the unit does not restart a server with an invalid configuration.
@@ -24,6 +26,7 @@ func TestServiceFile(t *testing.T) {
 			t.Errorf("%s is missing", line)
 		}
 	}
+	testinput.Uncached()
 	verify, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("systemd-analyze isn't here")

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
@@ -105,6 +106,7 @@ func TestManPages(t *testing.T) {
 		files = append(files, file)
 	})
 	t.Run("groff", func(t *testing.T) {
+		testinput.Uncached()
 		if _, err := exec.LookPath("groff"); err != nil {
 			t.Skip("groff is not installed")
 		}

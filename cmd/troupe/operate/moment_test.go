@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -49,6 +50,7 @@ func TestLocalTimeNeedsAKnownZone(t *testing.T) {
 
 // Loading a zone would prove nothing on a machine that has the files which the image lacks.
 func TestTimeZonesAreEmbedded(t *testing.T) {
+	testinput.Uncached()
 	imports, err := exec.CommandContext(t.Context(), "go", "list", "-f", `{{join .Imports " "}}`).Output()
 	if err != nil || !slices.Contains(strings.Fields(string(imports)), "time/tzdata") {
 		t.Errorf("the package does not import time/tzdata: %v", err)

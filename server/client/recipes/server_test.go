@@ -9,31 +9,23 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/freeport"
 )
 
-// binary returns the server's executable in Go's build cache. The run that links it may print a temporary path.
-var binary = sync.OnceValue(func() (path string) {
-	for range 2 {
-		build := exec.Command("go", "run", "-buildvcs=false", "-exec", "echo", "github.com/troupekeeper/troupe/cmd/troupe")
-		build.Stderr = os.Stderr
-		out, err := build.Output()
-		check(err)
-		path = strings.TrimSpace(string(out))
-		if _, err := os.Stat(path); err == nil {
-			break
-		}
-	}
-	return path
-})
+func TestMain(m *testing.M) { testinput.Run(m) }
+
+var binary = sync.OnceValues(func() (string, error) { return testinput.Build("github.com/troupekeeper/troupe/cmd/troupe") })
 
 // startServer connects to a new server for an example. The server is a process, because importing it here would make the users of this
 // package download its dependencies.
 func startServer() (conn *client.Conn, stop func()) {
-	program := binary()
+	program, err := binary()
+	check(err)
 	dir, err := os.MkdirTemp("", "recipes")
 	check(err)
 	ports, release, err := freeport.Reserve(1)

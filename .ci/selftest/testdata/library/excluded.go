@@ -1,0 +1,5 @@
+//go:build never
+
+package library
+
+func init() { panic("broken") }
