@@ -97,6 +97,7 @@ race_tests() {
 	return "$status"
 }
 check_go_tests race_tests
+note_cached
 
 ! grep '^ok .*no tests to run' "$CI_TEMP/$CI_STEP.out" || fail "no test of these packages ran: correct the lists in .ci/lib/race.sh"
 while read -r _ name; do

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs steps for .ci/run and reports their results. A step passes with exit code 0 and is skipped with 77. It reports through the
-# files NAME.note, NAME.show, NAME.skipped and NAME.retries in CI_TEMP, which the functions in step.sh write. Each lane is a subshell,
-# which leaves the summary's row for a step in NAME.row.
+# files NAME.note, NAME.show, NAME.skipped, NAME.retries, NAME.forms and NAME.unrecorded in CI_TEMP, which the functions in step.sh write.
+# Each lane is a subshell, which leaves the summary's row for a step in NAME.row.
 
 lanes=() step_pid='' interrupted=0
 readonly row_format='%-12s %-8s %6s %6s %7s %7s  %s\n'
@@ -37,7 +37,7 @@ interrupt() {
 show_failure() { # log
 	if [ "$(wc -l <"$1")" -gt 150 ]; then
 		grep -E '^ *--- FAIL|^FAIL|^panic:|DATA RACE' "$1" | head -n 30
-		echo "... the last 150 lines (CI_KEEP=1 keeps all):"
+		echo "... the last 150 lines of $1:"
 	fi
 	tail -n 150 "$1"
 }
@@ -69,8 +69,21 @@ sum() { touch "$1" && awk '{ sum += $1 } END { print sum + 0 }' "$1"; }
 # print_whole prints its standard input without letting another lane's output in between.
 print_whole() { flock "$CI_TEMP/output.lock" cat; }
 
+# repeat_result reports a step as passed if it has a record, and fails otherwise.
+repeat_result() { # name record
+	local text skipped note
+	text=$(recall "$2") || return
+	read -r skipped note <<<"$text"
+	# shellcheck disable=SC2059 # the format is a constant
+	printf "$row_format" "$1" passed 0 0 "$skipped" 0 "not repeated: $note" >"$CI_TEMP/$1.row"
+	printf '   %-12s not repeated: %s\n' "$1" "$note" | print_whole
+}
+
 run_step() { # name lane timeout description
-	local files=$CI_TEMP/$1 status result note='' niceness=0 wall user system cpu TIMEFORMAT='%0R %0U %0S'
+	local files=$CI_TEMP/$1 status result note='' niceness=0 wall user system cpu skipped record obstacle TIMEFORMAT='%0R %0U %0S'
+	record=$(record_of "$1")
+	! repeat_result "$1" "$record" || return 0
+	forget "$record"
 	[ "$2" != cpu ] || niceness=10
 	printf '== %-12s %s\n' "$1" "$4" | print_whole
 	# The CPU time is that of the processes that have been waited for, which leaves out daemons.
@@ -86,8 +99,13 @@ run_step() { # name lane timeout description
 	124) result=failed note="timed out after $3 s" ;;
 	*) result=failed ;;
 	esac
+	skipped=$(sum "$files.skipped")
+	if [ "$result" = passed ]; then
+		obstacle=$(remember "$1" "$record" "$skipped passed on $(date '+%F at %R') in $wall s${note:+; $note}")
+		[ -z "$obstacle" ] || note+="${note:+; }not recorded: $obstacle"
+	fi
 	# shellcheck disable=SC2059 # the format is a constant
-	printf "$row_format" "$1" "$result" "$wall" "$cpu" "$(sum "$files.skipped")" "$(sum "$files.retries")" "$note" >"$files.row"
+	printf "$row_format" "$1" "$result" "$wall" "$cpu" "$skipped" "$(sum "$files.retries")" "$note" >"$files.row"
 	{
 		[ "$result" != failed ] || { echo "-- $1 failed:" && show_failure "$files.log"; }
 		printf '   %-12s %s, %d s, %d s of CPU%s\n' "$1" "$result" "$wall" "$cpu" "${note:+ ($note)}"
@@ -128,7 +146,19 @@ run_lanes() { # steps pattern...
 	done
 }
 
-# summarize prints the results and removes the logs. It fails if a step has failed or has left no result, or if no step has run.
+# remove_files removes the files of this run. If a step has failed or was interrupted, the logs and the tests' whole output remain.
+remove_files() { # rows
+	chmod -R u+w "$CI_TEMP"
+	if awk '$2 == "failed" { exit 1 }' <<<"$1"; then
+		rm -rf "$CI_TEMP"
+		return
+	fi
+	find "$CI_TEMP" ! -type d ! -name '*.log' ! -name '*.out' ! -name log ! -name out -delete
+	find "$CI_TEMP" -mindepth 1 -type d -empty -delete
+	echo "logs: $CI_TEMP; STEP.out has the whole output of a step's tests"
+}
+
+# summarize prints the results and cleans up. It fails if a step has failed or has left no result, or if no step has run.
 # shellcheck disable=SC2059 # the format is a constant
 summarize() { # steps
 	local name rows
@@ -138,7 +168,7 @@ summarize() { # steps
 	printf "\n$row_format%s\n" step result 'wall s' 'CPU s' skipped retries note "$rows"
 	awk -v wall="$SECONDS" '{ cpu += $4; skipped += $5; retries += $6 }
 		END { printf "total %d s, %d s of CPU, %d skipped tests, %d retries\n", wall, cpu, skipped, retries }' <<<"$rows"
-	if [ "${CI_KEEP:-0}" = 1 ]; then echo "logs: $CI_TEMP"; else chmod -R u+w "$CI_TEMP" && rm -rf "$CI_TEMP"; fi
+	if [ "${CI_KEEP:-0}" = 1 ]; then echo "logs: $CI_TEMP"; else remove_files "$rows"; fi
 	awk '{ n[$2]++ } END {
 		printf "ci: %d passed, %d failed, %d skipped\n", n["passed"], n["failed"], n["skipped"]
 		exit n["failed"] ? 1 : n["passed"] ? 0 : 77

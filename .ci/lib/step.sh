@@ -20,8 +20,9 @@ build_as_user() { export CGO_ENABLED=$caller_cgo GOFLAGS=$caller_goflags; }
 # Lines that have changed since this commit are linted.
 export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
 # The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
-export RELEASE=e3bdb2445755ae2d6e7e52b6d458855aa02b9db5
-# The releases 0.4, 0.3, 0.2 and 0.1. Their members must also serve one ensemble with those of this commit.
+export RELEASE=366f783cd1dd72e65a85e3d427c48397c0c37eb1
+# The earlier releases. Their members must also serve one ensemble with those of this commit; see releases.sh.
+export RELEASE_0_5=e3bdb2445755ae2d6e7e52b6d458855aa02b9db5
 export RELEASE_0_4=69b466818ff1f876079914c02975d1fd808cf6b7
 export RELEASE_0_3=381ab17347a5536e0513429c693309699192950a
 export RELEASE_0_2=1280ed43d0f1d5d9fd78cf0875c40deadc4bff39
@@ -35,14 +36,17 @@ export PACKAGER=cmd/troupe/deploy/build/packager
 # Go's test timeout expires before the step's, because it prints the stacks of all goroutines.
 export GO_TEST_TIMEOUT=$((CI_STEP_TIMEOUT * 9 / 10))s
 
-# This directory is kept between runs.
-export CI_CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-ci
-
 # With this flag, go test reuses the test binaries whose code has not changed since an earlier step or run. The tests still run.
 export REUSE_BINARIES="-toolexec='$PWD/.ci/lib/linked.sh'"
 
 # full_form reports whether the step runs in its full form. It runs in its short form only as part of the gate.
-full_form() { [ "$CI_FORM" = full ]; }
+full_form() { touch "$CI_TEMP/$CI_STEP.forms" && [ "$CI_FORM" = full ]; }
+
+# tree_number prints a number that follows from the files of the working tree, so each change meets new seeds, and a repeated run the same.
+tree_number() { # hexadecimal-digits
+	local tree=${CI_TREE:-0}
+	echo $((16#${tree:0:$1}))
+}
 
 # note sets the step's line in the summary.
 note() { printf '%s\n' "$*" >"$CI_TEMP/$CI_STEP.note"; }
@@ -55,11 +59,29 @@ fail() { echo "$*" >&2; exit 1; }
 # show prints its standard input with the step's result, even if the step passes.
 show() { cat >>"$CI_TEMP/$CI_STEP.show"; }
 
-# count_skipped adds to the number of skipped tests in the summary.
-count_skipped() { echo "$1" >>"$CI_TEMP/$CI_STEP.skipped"; }
+# unrecorded makes the next run repeat the step, although it passes.
+unrecorded() { echo "$*" >>"$CI_TEMP/$CI_STEP.unrecorded"; }
 
-# count_skipped_in does so for a line such as "12 passed, 0 failed, 3 skipped".
-count_skipped_in() { count_skipped "$(sed -n 's/.* \([0-9][0-9]*\) skipped.*/\1/p' <<<"$1")"; }
+# count_skipped adds tests that lack a program or a privilege to the number of skipped tests in the summary.
+count_skipped() { # number
+	echo "$1" >>"$CI_TEMP/$CI_STEP.skipped"
+	[ "${1:-0}" = 0 ] || unrecorded "skipped tests"
+}
+
+# report_skips shows and counts the skipped tests in the verbose output of go test.
+report_skips() { # file
+	awk -v result=SKIP -f .ci/lib/gotest.awk "$1" | tee "$CI_TEMP/$CI_STEP.skips" | show
+	grep -c '^ *--- SKIP: ' "$1" >>"$CI_TEMP/$CI_STEP.skipped" || true
+	unrecorded_unless_by_design <"$CI_TEMP/$CI_STEP.skips"
+}
+
+# unrecorded_unless_by_design reads lines "skipped TEST: REASON".
+unrecorded_unless_by_design() {
+	local line
+	while IFS= read -r line; do
+		grep -qEf <(grep -vE '^(#|$)' .ci/lib/skips.txt) <<<"${line#*: }" || unrecorded "${line%%: *}"
+	done
+}
 
 # count_retries shows the lines that servertest.RetrySlower has logged in the verbose output of go test, and counts them in the summary.
 count_retries() { # file
@@ -133,11 +155,15 @@ extract_and_build() { # commit
 	extract "$1" "$CI_TEMP/source-$1" && go build -C "$CI_TEMP/source-$1" -ldflags='-s -w' -o "$CI_TEMP/troupe-$1" ./cmd/troupe
 }
 
-# run_tests runs the tests of a package verbosely, with the flags of a test binary. All steps of a run share that binary.
+# build_tests builds the test binary of a package, and sets test_binary to its path. All steps of a run share that binary.
+build_tests() { # directory
+	test_binary=$CI_TEMP/tests/${1//\//_}.test
+	once "$test_binary" go test -c -vet=off -ldflags='-s -w' -o "$test_binary" "./$1"
+}
+
+# run_tests runs the tests of a package verbosely, with the flags of a test binary.
 run_tests() { # directory flag...
-	local binary=$CI_TEMP/tests/${1//\//_}.test
-	once "$binary" go test -c -vet=off -ldflags='-s -w' -o "$binary" "./$1" &&
-		(cd "$1" && "$binary" -test.v -test.paniconexit0 -test.timeout "$GO_TEST_TIMEOUT" "${@:2}")
+	build_tests "$1" && (cd "$1" && "$test_binary" -test.v -test.paniconexit0 -test.timeout "$GO_TEST_TIMEOUT" "${@:2}")
 }
 
 # check_go_tests runs a command that prints the verbose output of go test. It shows the failed and the skipped tests, counts the
@@ -146,10 +172,9 @@ check_go_tests() { # command...
 	local out=$CI_TEMP/$CI_STEP.out status=0 passed skipped
 	"$@" >"$out" 2>&1 || status=1
 	awk -v result=FAIL -f .ci/lib/gotest.awk "$out"
-	awk -v result=SKIP -f .ci/lib/gotest.awk "$out" | show
+	report_skips "$out"
 	passed=$(grep -c '^ *--- PASS: ' "$out") || true
 	skipped=$(grep -c '^ *--- SKIP: ' "$out") || true
-	count_skipped "$skipped"
 	count_retries "$out"
 	note "$passed tests passed"
 	[ "$status" = 0 ] || exit 1

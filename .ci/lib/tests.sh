@@ -7,8 +7,25 @@ CI_ROOT=$(pwd -P)
 export CI_ROOT STEP_GOFLAGS=$GOFLAGS
 PATH=$PWD/.ci/lib:$PATH # GOFLAGS cannot hold a path with spaces
 
+# test_cache_key prints what the results of this step depend on, and Go does not see: the scripts that select and run the tests, the
+# user and the kernel. With --fresh, the step's earlier results become unreachable, and its new ones are cached.
+test_cache_key() {
+	local generation=$CI_CACHE/generations/$CI_STEP
+	mkdir -p "${generation%/*}"
+	[[ $CI_FRESH = 0 && -e $generation ]] || echo "$CI_TEMP $(date)" >"$generation"
+	{ echo "$CI_STEP $EUID $STEP_GOFLAGS $(uname -srm)" && cat "$generation" .ci/lib/{selected.sh,inputs.awk,tests.sh,race.sh}; } |
+		git hash-object --stdin
+}
+cache_key=$(test_cache_key)
+
 # go_test runs go test without a build tag. The flag -v makes skipped tests and retries visible.
-go_test() { GOFLAGS="${GOFLAGS/ -tags=full/} -v -exec=selected.sh -toolexec=linked.sh" go test "$@"; }
+go_test() { GOFLAGS="${GOFLAGS/ -tags=full/} -v '-exec=selected.sh $cache_key' -toolexec=linked.sh" go test "$@"; }
+
+# note_cached adds the number of packages whose results Go has repeated to the step's line in the summary.
+note_cached() {
+	note "$(<"$CI_TEMP/$CI_STEP.note"), $(awk '/^ok  \t/ { all++; cached += /\(cached\)/ } END { print cached + 0 " of " all + 0 }' \
+		"$CI_TEMP/$CI_STEP.out") packages cached"
+}
 
 # test_files prints a line for each package that has tests: its directory, and the names of its test files.
 test_files() { # tags

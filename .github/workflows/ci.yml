@@ -13,6 +13,7 @@ on:
 
 env:
   REQUIRED_STEPS: ${{ inputs.required-steps }}
+  OLDER_RELEASES: ${{ inputs.required-steps && 'all' || '' }} # a release is tested with all earlier ones
 
 permissions:
   contents: read

@@ -56,3 +56,41 @@ jobs:
             /tmp/troupe-ci.*/applications/*.log
             /tmp/troupe-ci.*/applications/prod/*/server.log
             **/testdata/fuzz/
+
+  # The workflow CI tests the last release and one older one.
+  releases:
+    name: ${{ matrix.step }} with all releases
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [upgrade, procedures, compat, chart]
+    env:
+      CI_KEEP: 1
+      CI_TIMEOUT: 6000
+      OLDER_RELEASES: all
+    container:
+      image: golang:1.26-bookworm # the steps install Debian's packages
+      options: --init --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined # the steps create namespaces
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the steps build the releases
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        if: matrix.step == 'chart'
+        with:
+          init-shell: none
+      - name: Run the step
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          .ci/run ${{ matrix.step }}
+      - name: Upload the logs
+        if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: ${{ matrix.step }}
+          path: |
+            /tmp/troupe-ci.*/*.log
+            /tmp/troupe-ci.*/*.out

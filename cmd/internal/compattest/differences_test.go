@@ -47,3 +47,16 @@ func TestExceptionsMatchWholeLinesAndMustBeUsed(t *testing.T) {
 		t.Errorf("the unused entries are %q", got)
 	}
 }
+
+func TestExceptionsApplyOnlyToTheirReleases(t *testing.T) {
+	list := newExceptions("* + general", "0.3,0.4 - old", "0.4,0.5 - newer", "0.5 - newest").forRelease("0.4")
+	if !list.excuse("0.4 - old") || list.excuse("0.4 - newest") {
+		t.Error("the entries of the wrong releases apply")
+	}
+	if got := list.unused(); !slices.Equal(got, []string{"0.4 - newer"}) {
+		t.Errorf("the unused entries are %q", got)
+	}
+	if !list.excuse("0.4 + general") {
+		t.Error("the entry for all releases does not apply")
+	}
+}

@@ -30,10 +30,11 @@ func TestReleases(t *testing.T) {
 	if binary == "" {
 		binary = servertest.Binary(t)
 	}
-	accepted, varying := readExceptions(t, "accepted"), readExceptions(t, "varying")
+	varying := readExceptions(t, "varying")
 	current := observe(t, thisBuild, binary)
 	for release := range strings.SplitSeq(*releasedFlag, ",") {
 		version, path, _ := strings.Cut(release, "=")
+		accepted := readExceptions(t, "accepted").forRelease(version)
 		var unlisted []string
 		for _, d := range differences(observe(t, version, path), current) {
 			if !varying.excuse(d[len("+ "):]) && !accepted.excuse(version+" "+d) {
@@ -44,9 +45,9 @@ func TestReleases(t *testing.T) {
 			t.Errorf("this build lacks (-) or adds (+) these facts; repair that, or give the reason in testdata/accepted.txt:\n%s",
 				strings.Join(unlisted, "\n"))
 		}
-	}
-	for _, line := range accepted.unused() {
-		t.Errorf("remove the unused entry from testdata/accepted.txt: %s", line)
+		for _, line := range accepted.unused() {
+			t.Errorf("remove the version %s from the unused entry in testdata/accepted.txt: %s", version, line)
+		}
 	}
 	count := 0
 	for _, f := range current {
@@ -98,6 +99,20 @@ func newExceptions(lines ...string) (list exceptions) {
 		list = append(list, exception{line: line, pattern: regexp.MustCompile(pattern)})
 	}
 	return list
+}
+
+// forRelease returns the entries of accepted.txt that apply to a version, each with that version as its first field. Those for all versions
+// are general rules, which need not be used.
+func (list exceptions) forRelease(version string) (selected exceptions) {
+	for _, e := range list {
+		versions, rest, _ := strings.Cut(e.line, " ")
+		if versions == "*" || slices.Contains(strings.Split(versions, ","), version) {
+			entry := newExceptions(version + " " + rest)[0]
+			entry.used = versions == "*"
+			selected = append(selected, entry)
+		}
+	}
+	return selected
 }
 
 // excuse reports whether an entry matches a text, and marks the first such entry as used.

@@ -77,7 +77,7 @@ func runAll(t *testing.T, on target) {
 
 func (p procedure) run(t *testing.T, on target, earlier *servertest.Program) {
 	if on.profile == servertest.Production && p.plainOnly != "" {
-		t.Skip(p.plainOnly)
+		t.Skip("only for the plain profile:", p.plainOnly)
 	}
 	t.Parallel()
 	o := newOperator(t, on, earlier, p)
