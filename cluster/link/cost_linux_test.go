@@ -3,18 +3,21 @@ package link_test
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/metrics"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// processCosts returns the number of goroutines that this process has created, and of its reading and writing system calls.
-func processCosts(t *testing.T) (goroutines, calls uint64) {
+// costsOf returns the number of goroutines that this process has created, and of a thread's reading and writing system calls.
+func costsOf(t *testing.T, thread int) (goroutines, calls uint64) {
 	t.Helper()
-	text, err := os.ReadFile("/proc/self/io")
+	text, err := os.ReadFile(fmt.Sprintf("/proc/self/task/%d/io", thread))
 	if err != nil {
 		t.Skip("the kernel does not count system calls: ", err)
 	}
@@ -62,7 +65,7 @@ func exchangeCosts(t *testing.T, n link.Network, count int) (goroutines, calls u
 		end = host.Rt.OnConnLoop(0, end)
 		end.Start(func(chunk []byte, err error) {
 			left--
-			if left == 0 || len(chunk) == 0 {
+			if left <= 0 || len(chunk) == 0 {
 				done <- err
 				return
 			}
@@ -82,9 +85,17 @@ func exchangeCosts(t *testing.T, n link.Network, count int) (goroutines, calls u
 		}
 	}
 	exchange(2) // completes the handshake
-	goroutinesBefore, callsBefore := processCosts(t)
+	// The process's count would include the calls of Go's runtime, and of goroutines that earlier tests have left.
+	threads := make(chan int)
+	loop.Schedule(func() {
+		runtime.LockOSThread()
+		threads <- unix.Gettid()
+	})
+	defer loop.Schedule(runtime.UnlockOSThread)
+	thread := <-threads
+	goroutinesBefore, callsBefore := costsOf(t, thread)
 	exchange(count)
-	goroutines, calls = processCosts(t)
+	goroutines, calls = costsOf(t, thread)
 	return goroutines - goroutinesBefore, calls - callsBefore
 }
 
@@ -99,8 +110,9 @@ func TestWriteCostsTwoSystemCalls(t *testing.T) {
 		networks["either, dialed in plaintext"] = mustTLS(t, either)
 		for name, n := range networks {
 			t.Run(login+"/"+name, func(t *testing.T) {
-				// The margin is for a loop that goes to sleep, which starts a goroutine.
-				if goroutines, calls := exchangeCosts(t, n, writes); goroutines > writes/4 || calls > 2*writes+writes/4 {
+				goroutines, calls := exchangeCosts(t, n, writes)
+				// The margin is for a loop that goes to sleep, which starts a goroutine. Fewer calls mean that another thread makes some.
+				if goroutines > writes/4 || calls < 2*writes || calls > 2*writes+writes/4 {
 					t.Errorf("%d writes cost %d goroutines and %d system calls", writes, goroutines, calls)
 				}
 			})

@@ -5,13 +5,10 @@ package wrap_test
 import (
 	"os/exec"
 	"testing"
-
-	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 )
 
 // onTerminal starts a process with a new controlling terminal.
 func (f *fixture) onTerminal(name string, args ...string) process {
-	testinput.Uncached()
 	if _, err := exec.LookPath(name); err != nil {
 		f.Skip(err)
 	}
