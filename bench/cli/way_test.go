@@ -49,6 +49,7 @@ func TestLatency(t *testing.T) {
 }
 
 func TestLatencyRejects(t *testing.T) {
+	t.Chdir(t.TempDir()) // the command checks that it can write latency.html
 	for arguments, want := range map[string]string{
 		"--admin 127.0.0.1":                       "expected host:port",
 		"--admin 127.0.0.1:8080,":                 "the list contains an empty address",
