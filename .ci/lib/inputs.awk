@@ -1,12 +1,16 @@
-# Reads the list of inputs that a test binary has written, and prints those that Go checks before it repeats a cached result: the
-# environment variables, and the files below the directory in the variable root. The variable cwd is the package's directory.
+# Reads the list of inputs that a test binary has written, and prints it in a form in which Go checks all of them before it repeats a
+# cached result. The variable root is the repository, and cwd the package's directory.
 #
-# Go ignores all other files. If the test has used one that is neither temporary nor part of the operating system, this program prints
-# its name last, and fails. The list includes each program that the test has started or looked for.
+# Go ignores a file outside the repository, but it compares the size and the modification time of any path that a line "chdir" names.
+# Such files, missing ones too, are therefore listed that way. Temporary files and those of the kernel are left out.
+#
+# A program has further inputs that no list shows. If the test has started one, other than a basic utility or the result of
+# testinput.Build, this script prints its path last, and fails.
 
 BEGIN {
 	temporary = ENVIRON["TMPDIR"] == "" ? "/tmp" : clean(ENVIRON["TMPDIR"])
-	system_file = "^/(tmp|var/tmp|proc|sys|dev|etc|usr/share/zoneinfo)(/|$)|^/[^/]*$|/(sh|bash|cat|cp|echo|env|false|ps|sleep|true)$"
+	ignored = "^/(proc|sys|dev)/|^/[^/]*$"
+	utility = "/(sh|bash|cat|cp|echo|env|false|ps|sleep|true)$"
 }
 
 # clean removes the elements "." and ".." from an absolute path.
@@ -25,6 +29,12 @@ function below(path, dir) { return index(path "/", dir "/") == 1 }
 
 function keep(line) { if (!seen[line]++) print line }
 
+function executable(path) {
+	if (path ~ /\.go$/) return 0 # saves a process for each of the many sources that some tests read
+	gsub(/'/, "'\"'\"'", path)
+	return system("test -f '" path "' && test -x '" path "'") == 0
+}
+
 NR == 1 || $1 == "getenv" { keep($0); next }
 
 {
@@ -32,15 +42,20 @@ NR == 1 || $1 == "getenv" { keep($0); next }
 	path = clean(path ~ /^\// ? path : cwd "/" path)
 	if ($1 == "chdir") cwd = path
 	else if (below(path, root)) keep($1 " " path)
-	else if (below(path, temporary) || path ~ system_file) next
-	else if (path ~ /\/go$|\/troupe$/) build = path
-	else if (!outside) outside = path
+	else if (below(path, temporary) || path ~ ignored) next
+	else if (path ~ /-d\/troupe$/) next # in Go's build cache, which changes its modification time
+	else {
+		keep("chdir " path)
+		if ($1 == "open" && path !~ utility) opened[path] = 1 # starting a program counts as opening it
+	}
 }
 
 END {
-	# testinput.Build runs the go command and declares go.sum with the other sources. The executable is in Go's build cache.
-	if (!outside && !seen["open " root "/go.sum"]) outside = build
-	if (!outside) exit
-	print outside
-	exit 1
+	for (path in opened) {
+		if (path ~ /\/go$/ && seen["open " root "/go.sum"]) continue # testinput.Build declares go.sum with the other sources
+		if (executable(path)) {
+			print path
+			exit 1
+		}
+	}
 }

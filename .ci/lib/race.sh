@@ -10,7 +10,7 @@ export CGO_ENABLED=1
 indirect='server/e2e actors actors/actortest actors/connection actors/request actors/stage cluster messages server/config server/loopback
 server/e2e persistence persistence/disk persistence/tree persistence/txnlog persistence/zookeeper
 server/e2e persistence/internal/logend persistence/internal/quarantine persistence/internal/smallfile
-server/e2e actors/internal/failover server/admin/access server/admin/command server/admin/probes server/restore server/servertest
+server/e2e actors/actortest/testinput actors/internal/failover server/admin/access server/admin/command server/admin/probes server/restore server/servertest
 server server/backup server/internal/feature server/internal/lineage server/join server/members
 server/client/internal/e2e server/client/clienttest
 server/client/internal/recipetest server/client/recipes
@@ -78,8 +78,8 @@ done <<<"$samples" >"$TEST_SELECTION"
 [ ${#selected[@]} -gt 0 ] || fail "TEST_PACKAGES selects no package of this step"
 mapfile -t packages < <(printf './%s\n' "${!selected[@]}" | sort)
 
-# Reports go to files, because a test may ignore the output and the exit code of a process that it starts.
-export GORACE="log_path=$CI_TEMP/$CI_STEP.report atexit_sleep_ms=0"
+# selected.sh sends the reports to files, because a test may ignore the output and the exit code of a process that it starts.
+export GORACE=atexit_sleep_ms=0
 # By default, the detector unmaps the shadow memory of each large allocation, and the page faults that follow cost more than clearing it.
 GORACE+=" clear_shadow_mmap_threshold=$((64 << 20))"
 # No other step shares these compiled packages, and the detector's reports do not need debug information.

@@ -4,8 +4,10 @@
 
 records=$CI_CACHE/passed
 
-# working_tree prints git's hash of the files that it does not ignore, committed or not. It changes nothing in the repository.
+# working_tree prints git's hash of the files that it does not ignore, committed or not. It changes nothing in the repository. It fails
+# if the directory is not the root of a repository, or if git has been told to overlook edits.
 working_tree() (
+	[ -z "$(git rev-parse --show-prefix)" ] && [ "$(git ls-files -v | grep -c '^[a-zS]')" = 0 ] || exit
 	scratch=$(mktemp -d "$CI_TEMP/tree.XXXXXX") && objects=$(git rev-parse --git-path objects) || exit
 	trap 'rm -rf "$scratch"' EXIT
 	cp -p "$(git rev-parse --git-path index)" "$scratch/index" # saves reading the unchanged files

@@ -10,6 +10,7 @@
 # This script requests it, and passes it on only if Go can check all the inputs again.
 set -eu
 export CGO_ENABLED=0 GOFLAGS=$STEP_GOFLAGS # the servers that tests build are the same in all steps
+export GORACE="log_path=$CI_TEMP/$CI_STEP.report ${GORACE-}" # Go must not see this path, which differs in each run
 binary=$2
 directory=$(pwd -P)
 tests=$(awk -v dir="${directory#"$CI_ROOT"/}" '$1 == dir { printf "%s%s", n++ ? "|" : "", $2 }' "${TEST_SELECTION:-/dev/null}")
@@ -27,9 +28,9 @@ touch "$inputs.start"
 ! grep -qF '"pgregory.net/rapid"' -- *_test.go || uncached "property tests draw a random seed"
 ! compgen -G "$CI_TEMP/$CI_STEP.report.*" >/dev/null || uncached "a process has reported a data race"
 awk -v root="$CI_ROOT" -v cwd="$directory" -f "$CI_ROOT/.ci/lib/inputs.awk" "$inputs.all" >"$inputs.checked" ||
-	uncached "Go cannot check $(tail -n 1 "$inputs.checked")"
+	uncached "a test has started $(tail -n 1 "$inputs.checked")"
 # Go examines the files only now, and would attribute the pass to a file that was edited while the test ran.
-mapfile -t files < <(awk '$1 == "open" || $1 == "stat" { print substr($0, 6) }' "$inputs.checked")
+mapfile -t files < <(awk '$1 ~ /^(open|stat|chdir)$/ { print substr($0, length($1) + 2) }' "$inputs.checked")
 changed=$(find "$inputs.start" "${files[@]}" -maxdepth 0 -cnewer "$inputs.start" 2>/dev/null) || true # some files do not exist
 [ -z "$changed" ] || uncached "${changed%%$'\n'*} has changed during the test"
 mv "$inputs.checked" "${binary%/*}/testlog.txt"

@@ -73,10 +73,20 @@ reads data.txt "$hit"
 echo broken >library/data.txt
 step library '1|^--- FAIL: TestFile'
 cp_small
+ln -s "$PWD" "$TMPDIR/link"
+echo >>.ci/edited
+age
+expect "a checkout behind a link" 0 env TEST_PACKAGES=./library "$TMPDIR/link/.ci/run" test
+echo broken >library/data.txt
+age
+expect "a checkout behind a link, again" '1|^--- FAIL: TestFile' env TEST_PACKAGES=./library "$TMPDIR/link/.ci/run" test
+cp_small
 reads "$(command -v git)" "$miss"
-mkdir "$TMPDIR/missing"
-reads /no/such/program "$miss"
-reads "$TMPDIR/missing/file" "$hit"
+mkdir -p "${outside:?}"
+reads "$outside/file" "$hit"
+echo broken >"$outside/file"
+step library '1|^--- FAIL: TestFile'
+rm -r "$outside"
 echo '// "pgregory.net/rapid"' >>library/library_test.go
 reads data.txt "$miss"
 cp_small

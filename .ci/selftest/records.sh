@@ -35,6 +35,13 @@ expect "another version of Go" "$ran" env PATH="$TMPDIR/go:$PATH" .ci/run sim
 rm untracked
 git clone -q . "$TMPDIR/clone"
 expect "a clone" "$repeated" "$TMPDIR/clone/.ci/run" sim
+git update-index --assume-unchanged go.mod
+expect "a file whose edits git overlooks" '0|!not repeated|not recorded: git cannot' .ci/run sim
+git update-index --no-assume-unchanged go.mod
+rm ignored && mkdir ignored && cp -R .ci server ignored
+expect "a tree that another repository ignores" '0|!not repeated|not recorded: git cannot' ignored/.ci/run sim
+rm -r ignored && touch ignored
+
 touch gate
 expect "the gate" "$ran" .ci/run
 expect "all after the gate" '0|^format .*not repeated|!^sim .*not repeated|!^tidy .*not repeated' .ci/run all

@@ -6,8 +6,8 @@ import (
 )
 
 // Uncached prevents go test from caching the result of the running test binary. A test must call it before it can skip itself, because
-// Go would otherwise repeat the skip after the missing program has been installed. It has no effect on Windows, which cannot remove an
-// open file.
+// Go would otherwise repeat the skip after the missing program has been installed. TestMain can call it only after the tests. It has no
+// effect on Windows, which cannot remove an open file.
 func Uncached() {
 	if path := inputLog(); path != "" {
 		_ = os.Remove(path) // an earlier call may have removed it

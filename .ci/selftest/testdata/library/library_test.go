@@ -2,13 +2,15 @@ package library
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 )
 
 // TestFile checks the file in READ, which may be missing. It then breaks the file in EDIT, in a way that Go alone does not notice.
 func TestFile(t *testing.T) {
-	if text, _ := os.ReadFile(os.Getenv("READ")); string(text) == "broken\n" {
+	path, _ := filepath.Abs(os.Getenv("READ"))
+	if text, _ := os.ReadFile(path); string(text) == "broken\n" {
 		t.Fatal("the file is broken")
 	}
 	if path := os.Getenv("EDIT"); path != "" {

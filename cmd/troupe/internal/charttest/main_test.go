@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 )
 
@@ -77,6 +78,7 @@ func runInNamespaces() (err error) {
 
 func need(t *testing.T, programs ...string) {
 	t.Helper()
+	testinput.Uncached()
 	for _, program := range programs {
 		if _, err := exec.LookPath(program); err != nil {
 			if program == "helm" { // no test can run without it
