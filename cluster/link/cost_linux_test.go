@@ -3,21 +3,18 @@ package link_test
 import (
 	"fmt"
 	"os"
-	"runtime"
 	"runtime/metrics"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// costsOf returns the number of goroutines that this process has created, and of a thread's reading and writing system calls.
-func costsOf(t *testing.T, thread int) (goroutines, calls uint64) {
+// processCosts returns the number of goroutines that this process has created, and of its reading and writing system calls.
+func processCosts(t *testing.T) (goroutines, calls uint64) {
 	t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/self/task/%d/io", thread))
+	text, err := os.ReadFile("/proc/self/io")
 	if err != nil {
 		t.Skip("the kernel does not count system calls: ", err)
 	}
@@ -63,10 +60,20 @@ func exchangeCosts(t *testing.T, n link.Network, count int) (goroutines, calls u
 	}
 	start := func(end engine.Transport) engine.Transport {
 		end = host.Rt.OnConnLoop(0, end)
+		received := 0
 		end.Start(func(chunk []byte, err error) {
+			if len(chunk) == 0 {
+				done <- fmt.Errorf("the connection has ended (error: %w)", err)
+				return
+			}
+			// The check for a SASL login delivers the first bytes of a connection as a chunk of their own.
+			received += len(chunk)
+			if received%100 != 0 {
+				return
+			}
 			left--
-			if left <= 0 || len(chunk) == 0 {
-				done <- err
+			if left == 0 {
+				done <- nil
 				return
 			}
 			write(end)
@@ -85,17 +92,9 @@ func exchangeCosts(t *testing.T, n link.Network, count int) (goroutines, calls u
 		}
 	}
 	exchange(2) // completes the handshake
-	// The process's count would include the calls of Go's runtime, and of goroutines that earlier tests have left.
-	threads := make(chan int)
-	loop.Schedule(func() {
-		runtime.LockOSThread()
-		threads <- unix.Gettid()
-	})
-	defer loop.Schedule(runtime.UnlockOSThread)
-	thread := <-threads
-	goroutinesBefore, callsBefore := costsOf(t, thread)
+	goroutinesBefore, callsBefore := processCosts(t)
 	exchange(count)
-	goroutines, calls = costsOf(t, thread)
+	goroutines, calls = processCosts(t)
 	return goroutines - goroutinesBefore, calls - callsBefore
 }
 
@@ -111,7 +110,7 @@ func TestWriteCostsTwoSystemCalls(t *testing.T) {
 		for name, n := range networks {
 			t.Run(login+"/"+name, func(t *testing.T) {
 				goroutines, calls := exchangeCosts(t, n, writes)
-				// The margin is for a loop that goes to sleep, which starts a goroutine. Fewer calls mean that another thread makes some.
+				// The margin is for a loop that goes to sleep, which starts a goroutine.
 				if goroutines > writes/4 || calls < 2*writes || calls > 2*writes+writes/4 {
 					t.Errorf("%d writes cost %d goroutines and %d system calls", writes, goroutines, calls)
 				}
