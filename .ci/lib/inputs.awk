@@ -10,7 +10,7 @@
 BEGIN {
 	temporary = ENVIRON["TMPDIR"] == "" ? "/tmp" : clean(ENVIRON["TMPDIR"])
 	ignored = "^/(proc|sys|dev)/|^/[^/]*$"
-	utility = "/(sh|bash|cat|cp|echo|env|false|ps|sleep|true)$"
+	utility = "/(sh|bash|cat|cp|echo|env|false|ps|setpriv|sleep|true)$"
 }
 
 # clean removes the elements "." and ".." from an absolute path.
@@ -31,6 +31,7 @@ function keep(line) { if (!seen[line]++) print line }
 
 function executable(path) {
 	if (path ~ /\.go$/) return 0 # saves a process for each of the many sources that some tests read
+	if (path ~ /^\/etc\//) return 0 # some machines mark resolv.conf as executable
 	gsub(/'/, "'\"'\"'", path)
 	return system("test -f '" path "' && test -x '" path "'") == 0
 }
