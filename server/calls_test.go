@@ -2,11 +2,13 @@ package server_test
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/call"
@@ -27,12 +29,20 @@ func TestMembersCallEachOther(t *testing.T) {
 			return err
 		})
 	}
+	const dialBackTimeout = 3 * time.Second // has no key, so a retry cannot lengthen it
 	for _, m := range e.Members {
-		for i, a := range members.AskAll[int](t.Context(), m.Server().Env().Members, "test", nil) {
-			if want := 10*(i+1) + m.ID; a.Err != nil || a.Value != want {
-				t.Errorf("%v received %+v, want %d", m, a, want)
+		servertest.RetrySlower(t, servertest.Timeout/4, func(time.Duration) error {
+			start := time.Now()
+			for i, a := range members.AskAll[int](t.Context(), m.Server().Env().Members, "test", nil) {
+				if a.Err != nil && time.Since(start) >= dialBackTimeout {
+					return fmt.Errorf("%w: %v received %w", servertest.ErrTooSlow, m, a.Err)
+				}
+				if want := 10*(i+1) + m.ID; a.Err != nil || a.Value != want {
+					return fmt.Errorf("%v received %+v, want %d", m, a, want)
+				}
 			}
-		}
+			return nil
+		})
 	}
 }
 
