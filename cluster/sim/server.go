@@ -226,11 +226,15 @@ func (s *server) assemble(l *life) (err error) {
 
 // startPeer starts the server as a member of an ensemble. The argument nonce distinguishes processes that start at the same time.
 func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
-	quorum, err := s.host.Listen(s.address(quorumPort + s.portOffset))
+	own, listed := s.configured.Member(s.id) // the peer expects the ports of this line to be open
+	if !listed {
+		own = s.ownLine()
+	}
+	quorum, err := s.host.Listen(s.address(own.Addresses[0].QuorumPort))
 	if err != nil {
 		return err
 	}
-	election, err := s.host.Listen(s.address(electionPort + s.portOffset))
+	election, err := s.host.Listen(s.address(own.Addresses[0].ElectionPort))
 	if err != nil {
 		return err
 	}
