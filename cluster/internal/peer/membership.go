@@ -291,7 +291,11 @@ func (ms *membership) ensemble() stage.Ensemble {
 	if ms.m.config.Alone {
 		return stage.Ensemble{}
 	}
-	return stage.Ensemble{Members: ms.Current(), Quorum: isQuorum}
+	e := stage.Ensemble{Members: ms.Current(), Quorum: isQuorum}
+	if ms.ignored != "" {
+		e.Ignored = ms.m.config.Membership
+	}
+	return e
 }
 
 // isQuorum reports whether servers are a quorum of a membership.
