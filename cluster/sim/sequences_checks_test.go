@@ -128,9 +128,15 @@ func (q *sequence) followAllAdvice() {
 // follow takes one step, and reports whether the advice has named one.
 func (q *sequence) follow(advice string) bool {
 	voters := strings.Fields(q.voters())
+	// A command is still needed if any serving machine lacks its result, because an edit can leave machines with different voters.
+	needed := func(id messages.ServerID, isVoter bool) bool {
+		return slices.ContainsFunc(q.servers, func(s *server) bool {
+			return s.serving() && slices.Contains(s.life.board.Status().Members.Voters(), id) == isVoter
+		})
+	}
 	named := func(command *regexp.Regexp, isVoter bool) *server {
 		for _, match := range command.FindAllStringSubmatch(advice, -1) {
-			if id, _ := strconv.Atoi(match[1]); slices.Contains(voters, match[1]) == isVoter && (id > q.intended) == isVoter {
+			if id, _ := strconv.Atoi(match[1]); needed(messages.ServerID(id), isVoter) && (id > q.intended) == isVoter {
 				return q.machines[id-1]
 			}
 		}

@@ -157,6 +157,7 @@ func TestMembershipRegressions(t *testing.T) {
 		"5+reconfig+0.4+off/recover-and-return/fewer-singly/more-together",
 		"5/recover/more-singly/old-file-on-few",
 		"3+reconfig+reconfigured+0.4+off/recover/move-together/more-together/restart-together",
+		"5+reconfig+0.4+off/recover/recover/more-together/more-together",
 	} {
 		travelAll(t, []route{parseRoute(t, name)}, nil)
 	}
