@@ -229,9 +229,13 @@ func (q *sequence) relist(n int, together, move bool) {
 }
 
 func (q *sequence) toggle(together bool) {
+	before := q.voters()
 	q.enabled = !q.enabled
 	q.restart(q.servers, together, func(*server) {})
 	q.settleAndWrite()
+	if before != "" && q.voters() != before && q.asIntended() { // an edit that was overruled has now taken effect
+		q.byEdit[before] = true
+	}
 }
 
 // putBack restores the first list on some machines.
