@@ -68,10 +68,10 @@ func (q *sequence) checkOldFile(s *server) {
 		return
 	}
 	uses := quorum.Describe(status.Members)
-	own, _ := status.Members.Member(s.id)
+	own, isMember := status.Members.Member(s.id)
 	listed, _ := s.configured.Member(s.id)
 	switch {
-	case slices.Equal(own.Addresses, listed.Addresses) && !slices.Equal(own.Addresses, s.ownLine().Addresses):
+	case isMember && slices.Equal(own.Addresses, listed.Addresses) && !slices.Equal(own.Addresses, s.ownLine().Addresses):
 		q.accepted = ruleMoved
 	case uses == quorum.Describe(q.list(q.intended)), uses == q.before[s]:
 		return
