@@ -159,6 +159,7 @@ func TestMembershipRegressions(t *testing.T) {
 		"3+reconfig+reconfigured+0.4+off/recover/move-together/more-together/restart-together",
 		"5+reconfig+0.4+off/recover/recover/more-together/more-together",
 		"5+reconfig+generated/fewer-singly/toggle-singly/recover/old-file-together",
+		"5+reconfig+generated/remove/toggle-singly/more-singly/old-file-on-few",
 	} {
 		travelAll(t, []route{parseRoute(t, name)}, nil)
 	}

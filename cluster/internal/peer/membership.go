@@ -25,6 +25,7 @@ type membership struct {
 
 	choice        choice        // at the start
 	storedVersion messages.Zxid // of the membership in the file at the start
+	storedListed  []string      // the record of lists in the file at the start
 	ignored       string        // why the configured voters are not used, or ""; see listAdvice
 	// unlistedLeader is the server line of a leader that is not in the known membership, from that leader's own configuration.
 	unlistedLeader messages.Member

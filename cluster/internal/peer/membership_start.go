@@ -23,6 +23,7 @@ func (ms *membership) load(files Files) {
 	// A file of release 0.4 needs the record, or the outdated list would count as soon as reconfiguration is disabled.
 	ms.unsaved = ms.choice == staticList || (ms.choice == outdatedList && !ms.recorded)
 	ms.storedVersion = stored.Current.Version
+	ms.storedListed = stored.Listed
 	if config.SeekVote && ms.isDynamic(stored.Current) {
 		ms.SeekVote()
 	}
@@ -71,6 +72,9 @@ func (ms *membership) learn(members messages.Membership, live bool) (news bool) 
 	if edited && members.Version <= ms.storedVersion && theirs != quorum.Describe(config.Membership) {
 		ms.ignored = listIsOverruled
 		ms.m.log(Warn, listAdvice(ms.ignored, config.Membership, members))
+		for _, old := range ms.storedListed { // a static list has emptied the record, but has not taken effect
+			ms.recordListed(old)
+		}
 	}
 	return ms.Commit(members)
 }
