@@ -12,9 +12,6 @@ import (
 // When an ensemble has lost its quorum and is recovered with `troupe recover`, the lost servers are removed from the membership. If a
 // lost server returns with an empty data directory, it copies the ensemble's data, and the leader adds it back as a member. This is
 // possible because no other server has taken its place in the membership.
-//
-// The leader does not learn where the returning server listens, so it uses the addresses from before the recovery. If its own ignored
-// member list has other ones, either could be outdated. The operator must then add the server, with the command that the status prints.
 
 // readmission is prep's state for readmitting lost members.
 type readmission struct {
@@ -68,7 +65,7 @@ func (a *prepActor) readmit() {
 			a.validate([]messages.Request{{Op: messages.OpSetData, Body: jute.AppendInt(body, -1)}})
 			return
 		}
-		if slices.Contains(e.followers, m.ID) && !listsElsewhere(e.Ignored, m.Member) && a.env.Clock.WallMs() >= r.next {
+		if slices.Contains(e.followers, m.ID) && a.env.Clock.WallMs() >= r.next {
 			r.next = a.env.Clock.WallMs() + readmitBackoff
 			a.env.Log.Info().Uint8("server", uint8(m.ID)).Msg("a server that was lost before the ensemble was recovered has returned and " +
 				"synchronized; adding it back as a member")
@@ -81,10 +78,4 @@ func (a *prepActor) readmit() {
 			return
 		}
 	}
-}
-
-// listsElsewhere reports whether a list has a server as a voter with other addresses.
-func listsElsewhere(list messages.Membership, m messages.Member) bool {
-	listed, found := list.Member(m.ID)
-	return found && listed.Role == messages.Participant && !slices.Equal(listed.Addresses, m.Addresses)
 }

@@ -38,6 +38,4 @@ type Ensemble struct {
 	Members messages.Membership // the membership at the start of the leader's epoch
 	// Quorum reports whether the servers form a quorum of m. It returns an error if m has no valid quorum rule.
 	Quorum func(m messages.Membership, servers []messages.ServerID) (bool, error)
-	// Ignored is the list in the leader's configuration, if the leader uses other voters instead. It is usually empty.
-	Ignored messages.Membership
 }

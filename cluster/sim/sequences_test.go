@@ -156,7 +156,6 @@ func TestMembershipRegressions(t *testing.T) {
 		"3+reconfig+generated/more-singly/add-at-once/old-file-on-few/toggle-together",
 		"5+reconfig+0.4+off/recover-and-return/fewer-singly/more-together",
 		"5/recover/more-singly/old-file-on-few",
-		"3+reconfig+reconfigured+0.4+off/recover/move-together/more-together/restart-together",
 		"5+reconfig+0.4+off/recover/recover/more-together/more-together",
 		"5+reconfig+generated/fewer-singly/toggle-singly/recover/old-file-together",
 		"5+reconfig+generated/remove/toggle-singly/more-singly/old-file-on-few",

@@ -292,11 +292,7 @@ func (ms *membership) ensemble() stage.Ensemble {
 	if ms.m.config.Alone {
 		return stage.Ensemble{}
 	}
-	e := stage.Ensemble{Members: ms.Current(), Quorum: isQuorum}
-	if ms.ignored != "" {
-		e.Ignored = ms.m.config.Membership
-	}
-	return e
+	return stage.Ensemble{Members: ms.Current(), Quorum: isQuorum}
 }
 
 // isQuorum reports whether servers are a quorum of a membership.
