@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// Uncached prevents go test from caching the result of the running test binary. A test must call it before it can skip itself, because
+// Uncached prevents go test from caching the result of the running test binary. A test must also call it if it skips itself, because
 // Go would otherwise repeat the skip after the missing program has been installed. TestMain can call it only after the tests. It has no
 // effect on Windows, which cannot remove an open file.
 func Uncached() {

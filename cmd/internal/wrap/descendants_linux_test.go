@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -18,6 +19,7 @@ import (
 // need skips the test unless a script succeeds.
 func (f *fixture) need(script string) {
 	if out, err := exec.Command("sh", "-c", script).CombinedOutput(); err != nil {
+		testinput.Uncached() // Go would repeat the skip after the program has been installed
 		f.Skipf("%s: %v: %s", script, err, out)
 	}
 }
