@@ -10,7 +10,8 @@ export CGO_ENABLED=1
 indirect='server/e2e actors actors/actortest actors/connection actors/request actors/stage cluster messages server/config server/loopback
 server/e2e persistence persistence/disk persistence/tree persistence/txnlog persistence/zookeeper
 server/e2e persistence/internal/logend persistence/internal/quarantine persistence/internal/smallfile
-server/e2e actors/actortest/testinput actors/internal/failover server/admin/access server/admin/command server/admin/probes server/restore server/servertest
+server/e2e actors/internal/failover server/admin/access server/admin/command server/admin/probes server/restore
+server/e2e actors/actortest/testinput server/servertest
 server server/backup server/internal/feature server/internal/lineage server/join server/members
 server/client/internal/e2e server/client/clienttest
 server/client/internal/recipetest server/client/recipes
