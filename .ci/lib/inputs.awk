@@ -31,7 +31,7 @@ function keep(line) { if (!seen[line]++) print line }
 
 function executable(path) {
 	if (path ~ /\.go$/) return 0 # saves a process for each of the many sources that some tests read
-	if (path ~ /^\/etc\//) return 0 # some machines mark resolv.conf as executable
+	if (path ~ /^\/etc\/|\.so(\.[0-9]+)*$/) return 0 # resolv.conf and shared libraries may be marked as executable
 	gsub(/'/, "'\"'\"'", path)
 	return system("test -f '" path "' && test -x '" path "'") == 0
 }
