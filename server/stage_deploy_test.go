@@ -114,9 +114,7 @@ func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
 	awaitPlanned(t, e.Leader(), func(p probes.Planned) bool { return p.Stages == probes.StagesDown })
 	awaitPlanned(t, follower, func(p probes.Planned) bool { return p.Stages == probes.StagesUntried })
 
-	if err := e.Leader().Server().MoveLeader(t.Context(), messages.ServerID(follower.ID)); err != nil {
-		t.Fatal(err)
-	}
+	makeLeader(t, e, follower)
 	servertest.Eventually(t, "the status reports the former leader's stage", func() bool {
 		return strings.Contains(follower.HTTP("GET", "/status", "").Body, "could not start in an earlier role")
 	})
@@ -161,9 +159,7 @@ func TestACodecIsRecordedWhenAllVotersHaveIt(t *testing.T) {
 		e.AwaitServing()
 	}
 	widen(first)
-	if err := e.Leader().Server().MoveLeader(ctx, messages.ServerID(first.ID)); err != nil {
-		t.Fatal(err)
-	}
+	makeLeader(t, e, first)
 	e.AwaitServing()
 	awaitLacking(t, first)
 	c := first.Connect()
@@ -237,11 +233,9 @@ func TestAStartWithARetiredCodecRecordsItAgain(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{reversingCodec()}})
 	ctx, first, second := t.Context(), e.Leader(), e.Follower()
-	retire := func(from, to *servertest.Member) int {
+	retire := func(to *servertest.Member) int {
 		t.Helper()
-		if err := from.Server().MoveLeader(ctx, messages.ServerID(to.ID)); err != nil {
-			t.Fatal(err)
-		}
+		makeLeader(t, e, to)
 		e.AwaitServing()
 		if _, err := to.Connect().Create(ctx, "/n", nil, client.PersistentSequential); err != nil { // follows the leader's first writes
 			t.Fatal(err)
@@ -249,15 +243,25 @@ func TestAStartWithARetiredCodecRecordsItAgain(t *testing.T) {
 		return to.HTTP("POST", "/codecs/reverse/retire", "").Status
 	}
 	awaitRecord(t, first, "/secret ")
-	if recorded, retired := retire(first, second), retire(second, first); recorded != http.StatusOK || retired != http.StatusConflict {
+	recorded := retire(second)
+	if retired := retire(first); recorded != http.StatusOK || retired != http.StatusConflict {
 		t.Fatalf("retiring the codec twice returned %d and %d", recorded, retired)
 	}
 	second.Restart()
 	e.AwaitServing()
-	if err := first.Server().MoveLeader(ctx, messages.ServerID(second.ID)); err != nil {
-		t.Fatal(err)
-	}
+	makeLeader(t, e, second)
 	awaitRecord(t, second, "/secret ")
+}
+
+// makeLeader retries a transfer, because on a loaded machine the successor may be too slow, and another member is elected.
+func makeLeader(t *testing.T, e *servertest.Ensemble, m *servertest.Member) {
+	t.Helper()
+	servertest.Await(t, m.String()+" gets the leadership", func() error {
+		if leader := e.Leader(); leader != m {
+			return errors.Join(leader.Server().MoveLeader(servertest.Context(t), messages.ServerID(m.ID)), fmt.Errorf("%v leads", leader))
+		}
+		return nil
+	})
 }
 
 // encodedRecord is the body of a request.
@@ -342,7 +346,7 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 		t.Errorf("a member that has yet to receive a new codec must stay ready: %v", r)
 	}
 
-	must(nil, leader.Server().MoveLeader(ctx, messages.ServerID(lacking.ID)))
+	makeLeader(t, e, lacking)
 	e.AwaitServing()
 	refused(leader.Connect().Set(ctx, "/secret", nil, -1))
 }
