@@ -17,7 +17,7 @@ import (
 func (m *member) machineConfig() peer.Config {
 	c := peer.Config{
 		Self: m.Self.ID, Membership: m.Membership, Reconfig: m.Reconfig, BootstrapExpect: m.BootstrapExpect, SeekVote: m.SeekVote,
-		Joined: m.Joined, Moved: m.Moved, Alone: m.Alone, TLSPort: m.Actors.Prep.Change.TLSPort,
+		Joined: m.Joined, Moved: m.Moved, Alone: m.Alone, TLSPort: m.Actors.Prep.Change.TLSPort, FollowerCommit: m.Actors.FollowerCommit,
 		HasFiles: m.Files != nil, StandaloneEnabled: m.Actors.Prep.Change.StandaloneEnabled, KeeperEnabled: m.Actors.Keeper.Enabled(),
 		Tick: m.Tick, SyncLimit: m.Tick * time.Duration(m.SyncLimit), HoldClients: m.HoldClients,
 		ObserverDelays: []time.Duration{m.ObserverReconnectDelay, m.ObserverElectionDelay},

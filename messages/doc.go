@@ -36,6 +36,7 @@
 //	Propose              leader → follower                             consecutive zxids, behind UpToDate
 //	Ack                  follower's log → leader                       rising zxids, cumulative
 //	Commit               leader → follower                             rising zxids, behind what it commits
+//	Offer                leader → follower                             rising zxids, behind what it offers
 //	Inform               leader → observer                             consecutive zxids
 //	RemoteCompletions    prep → proposal → leader → learner → commit   before the commits of what was validated later
 //	SyncRequests         prep → proposal → leader                      in their place among the proposals

@@ -21,6 +21,8 @@ const (
 	FeatureTLSPort
 	// FeatureSubtreeAccess means that the member enforces and preserves the seals and shares of subtrees.
 	FeatureSubtreeAccess
+	// FeatureFollowerCommit means that the member has the setting followerCommit, and sends or accepts Offer.
+	FeatureFollowerCommit
 )
 
 // FeatureEntry holds the last known features of a server.

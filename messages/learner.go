@@ -107,6 +107,12 @@ type Commit struct {
 	Zxid Zxid
 }
 
+// Offer tells a follower that the leader's log is durable up to Zxid, and that the two servers are a quorum. The follower may commit
+// those transactions once it has logged them. It is sent only to a follower that has FeatureFollowerCommit.
+type Offer struct {
+	Zxid Zxid
+}
+
 // Inform hands observers transactions that are committed already.
 type Inform struct {
 	Items []Proposal

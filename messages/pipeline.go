@@ -37,7 +37,7 @@ type Completion struct {
 	Rejection *Rejection `msgpack:"-"` // nil unless a custom stage or the memory limit rejected it; package zab sends it to learners
 }
 
-// Completions is a batch of them, in the order of their After.
+// Completions is a batch of them.
 type Completions struct {
 	Items []Completion
 }

@@ -62,6 +62,7 @@ func actorOptions(c *config.Config, words []string) stage.Options {
 	if c.Ensemble.Distributed() {
 		o.LocalSessions = c.Session.LocalEnabled
 		o.LocalUpgrading = c.Session.LocalUpgrading
+		o.FollowerCommit = c.Ensemble.FollowerCommit
 		o.Conn.LinearizableReads = c.Session.FreshReads
 		o.Conn.PromptTouches = true
 	}

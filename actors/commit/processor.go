@@ -204,7 +204,7 @@ func (c *Processor) answerOvertaken(q *sessionQueue, request messages.RequestID)
 	}
 }
 
-// Completed takes the outcomes of requests that became no transaction, in the order of their After.
+// Completed takes the outcomes of requests that became no transaction. A later outcome replaces that of a request that still waits.
 func (c *Processor) Completed(items []messages.Completion) {
 	c.begin(len(items))
 	for i := range items {
@@ -219,7 +219,11 @@ func (c *Processor) Completed(items []messages.Completion) {
 			c.reached(q, r)
 			continue
 		}
-		c.early = append(c.early, r)
+		at := len(c.early)
+		for at > 0 && c.early[at-1].After > r.After {
+			at--
+		}
+		c.early = slices.Insert(c.early, at, r)
 	}
 	c.due = slices.DeleteFunc(c.due, func(id messages.RequestID) bool { return c.byRequest.get(id) == nil })
 }

@@ -1,8 +1,6 @@
 package commit
 
 import (
-	"cmp"
-	"slices"
 	"sort"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -43,5 +41,4 @@ func (c *Processor) confirmProvisional(missed []messages.Proposal) {
 		}
 	})
 	c.Completed(confirmed)
-	slices.SortStableFunc(c.early, func(a, b *messages.Completion) int { return cmp.Compare(a.After, b.After) })
 }

@@ -222,7 +222,7 @@ func (a *syncActor) finishRepair(ctx actor.Context, m snapshotTaken) {
 		return
 	}
 	if a.env.Role == stage.RoleLeader || a.env.Role == stage.RoleFollower {
-		ctx.Send(a.env.Leader, &messages.Ack{Server: a.env.Options.SessionServer, Zxid: m.zxid})
+		a.acknowledge(ctx, m.zxid)
 	}
 	a.reportSpace(ctx)
 }

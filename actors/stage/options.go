@@ -42,6 +42,7 @@ type Options struct {
 	// Settings for ensemble members.
 	LocalSessions  bool // new sessions are known only to this server (localSessionsEnabled)
 	LocalUpgrading bool // a local session becomes global when it creates an ephemeral node (localSessionsUpgradingEnabled)
+	FollowerCommit bool // a follower that is a quorum together with the leader commits without waiting for it
 }
 
 // Passwords selects how passwords of new sessions are generated (session.passwords). Regardless of this setting, every server checks a

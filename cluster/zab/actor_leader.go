@@ -113,7 +113,9 @@ func (a *leaderActor) Receive(ctx actor.Context) {
 	case *messages.SyncRequests:
 		a.core.Syncs(m, now)
 	case *messages.Revalidate:
-		a.revalidate(ctx, m)
+		if a.links != nil {
+			a.core.offers.revalidate(m)
+		}
 	case *messages.Revalidated:
 		a.revalidated(ctx, m)
 	case stage.PrepHeld:
@@ -325,14 +327,6 @@ func (a *leaderActor) handlerEnded(ctx actor.Context, who *actor.PID) {
 			a.gone(ctx, learnerGone{server: server, handler: who, reason: "its learner handler failed", failed: true})
 			return
 		}
-	}
-}
-
-// revalidate sends the question behind everything that is committed: through commit and final to the tracker, which by
-// then knows every session that a client may know of.
-func (a *leaderActor) revalidate(ctx actor.Context, m *messages.Revalidate) {
-	if a.links != nil {
-		ctx.Send(a.links.Commit, m)
 	}
 }
 

@@ -144,7 +144,7 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 		return
 	}
 	switch m := ctx.Message().(type) {
-	case *messages.Propose, *messages.Commit, *messages.Inform, *messages.RemoteCompletions, *messages.Revalidated,
+	case *messages.Propose, *messages.Offer, *messages.Commit, *messages.Inform, *messages.RemoteCompletions, *messages.Revalidated,
 		*messages.TransferLeadership:
 		a.heard = a.env.now()
 		a.broadcast(ctx, m)
@@ -165,7 +165,7 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 		a.ready(ctx, m)
 	case *MembersSaved:
 		a.membersSaved(ctx)
-	case zookeeper.EpochBegun:
+	case *messages.Ack, zookeeper.EpochBegun: // the Ack comes from this server's log
 		a.broadcast(ctx, m)
 	case *actor.Started:
 		a.begin(ctx)

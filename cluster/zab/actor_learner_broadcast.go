@@ -31,6 +31,7 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 		a.waiting = append(a.waiting, msg)
 		return
 	}
+	var committed []messages.Proposal
 	var err error
 	switch m := msg.(type) {
 	case *messages.Propose:
@@ -39,13 +40,17 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 		}
 	case *messages.Commit:
 		a.meter.commits.reach(uint64(m.Zxid), a.heard, &a.env.pace().commit)
-		var items []messages.Proposal
-		if items, err = a.core.Commit(m.Zxid); err == nil {
-			err = a.committed(ctx, items)
-		}
+		committed, err = a.core.Commit(m.Zxid)
+	case *messages.Offer:
+		committed, err = a.core.offer(m.Zxid)
+	case *messages.Ack:
+		committed, err = a.core.acknowledged(m.Zxid)
 	case *messages.Inform:
 		err = a.inform(ctx, m)
 	case *messages.RemoteCompletions:
+		if a.start.Features.Own&messages.FeatureFollowerCommit != 0 { // no heartbeat may have preceded the answer to a sync
+			ctx.Send(a.links.Touches(), session.TakeTouches{})
+		}
 		ctx.Send(a.links.Commit, &messages.Completions{Items: mergeCarriers(m.Items)})
 	case *messages.Revalidated, stage.SessionsMoved:
 		ctx.Send(a.links.Request, m)
@@ -53,6 +58,9 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 		err = a.leadershipTransferred(ctx, m)
 	case zookeeper.EpochBegun:
 		a.beginEpoch(ctx, m)
+	}
+	if len(committed) > 0 {
+		err = a.committed(ctx, committed)
 	}
 	if err != nil {
 		a.fail(ctx, err)

@@ -39,8 +39,8 @@ func (a *learnerActor) diskSpace(ctx actor.Context, m *messages.DiskSpace) {
 }
 
 // acknowledgeCommitted keeps the leader from dropping a follower that cannot write its log. It acknowledges only transactions that the
-// leader has already committed, so the acknowledgment cannot complete any quorum. The acknowledgment is sent after a Pong that reports
-// the full disk, so the leader does not choose this follower as its successor either.
+// leader has already committed or that this server has logged, so no quorum counts data that it lacks. The acknowledgment is sent after a
+// Pong that reports the full disk, so the leader does not choose this follower as its successor either.
 func (a *learnerActor) acknowledgeCommitted(ctx actor.Context) {
 	if a.diskFull && !a.observer && a.core.applied.Epoch() == a.core.epoch {
 		ctx.Send(a.link, &messages.Ack{Server: a.env.Self.ID, Zxid: a.core.applied})

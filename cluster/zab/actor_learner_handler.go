@@ -78,7 +78,7 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		a.toLeader(ctx, m)
 	case *messages.NewLeaderAck, *messages.Truncated, *messages.SnapCredit:
 		a.syncProgress(ctx, m)
-	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
+	case link.Packed, *messages.Offer, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
 		*messages.DigestQuery:
 		a.broadcast(ctx, m)
 	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest, featureList, movesForLearner, faultShared:

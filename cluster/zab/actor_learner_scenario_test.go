@@ -106,6 +106,13 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 		return &messages.Propose{Items: []messages.Proposal{{Header: header, Body: messages.ReconfigTxn(m)}}}
 	},
 	"commit": func(_ *diskScene, s *step) any { return &messages.Commit{Zxid: s.zxid("zxid", 0)} },
+	"offer":  func(_ *diskScene, s *step) any { return &messages.Offer{Zxid: s.zxid("zxid", 0)} },
+	// logged zxid=Z: the learner's own log is durable up to Z.
+	"logged": func(_ *diskScene, s *step) any { return &messages.Ack{Zxid: s.zxid("zxid", 0)} },
+	// answer: the leader answers a sync.
+	"answer": func(*diskScene, *step) any {
+		return &messages.RemoteCompletions{Items: []messages.Completion{{Ticket: 1}}}
+	},
 	"ping": func(_ *diskScene, s *step) any {
 		return &messages.Ping{Beat: uint64(s.number("beat", 0)), Heard: uint64(s.number("heard", 0)), Last: s.zxid("last", 0)}
 	},
@@ -152,6 +159,7 @@ func openStore(s *step, fs disk.FS) (*persistence.Store, *persistence.Recovered)
 //	  [digests]    the leader's release compares digests
 //	  [in-place]   clients have stayed connected since a leadership transfer
 //	  [moves]      the previous leader has reported its session moves, so clients can wait for a successor
+//	  [follower-commit]
 func (r *diskScene) start(s *step, env Environment) {
 	r.memory = disk.NewMemFS()
 	r.faults = disk.NewFaultFS(r.memory)
@@ -172,6 +180,9 @@ func (r *diskScene) start(s *step, env Environment) {
 	}
 	if s.flag("moves") {
 		start.Moves.last = 1
+	}
+	if s.flag("follower-commit") {
+		start.Features.Own = messages.FeatureFollowerCommit
 	}
 	env.Store = store
 	r.learner = &learnerActor{
@@ -243,8 +254,12 @@ func (r *diskScene) deliver(s *step, msg any) {
 	ctx := &manualContext{actor: r.learner, onSend: func(to *actor.PID, msg any) {
 		text := describe(msg)
 		switch m := msg.(type) {
-		case *messages.SnapCredit, link.Close, session.TakeTouches:
+		case *messages.SnapCredit, link.Close:
 			return
+		case session.TakeTouches:
+			if r.learner.start.Features.Own == 0 {
+				return
+			}
 		case *messages.EpochAck:
 			text += fmt.Sprintf(" %s, currentEpoch %d, last %s; %s", when(m.Fresh, "new")+when(!m.Fresh, "repeated"), m.CurrentEpoch,
 				zxidText(m.Last), r.durable(s))

@@ -19,6 +19,7 @@
 //	                           ← NewLeaderAck
 //	UpToDate →                                 broadcast: the learner serves clients from here on
 //	Propose →                                  to followers
+//	Offer →                                    optional: it lets a follower commit before the leader (follower_commit.go)
 //	                           ← Ack
 //	Commit →                                   observers get a single Inform instead of Propose and Commit
 //
@@ -34,6 +35,7 @@
 //	Ack(z)                               the log up to z
 //	Ack(z), if z is or follows a         the new membership, before z is written to the log
 //	  reconfiguration
+//	Offer(z)                             the leader's log up to z
 //	Commit(z)                            the log up to z, on a quorum; the leader counts itself only by its own log
 //
 // Leader and Learner are the pure decision logic. The actors around them send messages and do disk I/O. On the leader, a learner

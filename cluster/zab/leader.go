@@ -59,7 +59,7 @@ type Leader struct {
 	// The broadcast.
 	outstanding []messages.Proposal // proposed and not committed, consecutive
 	proposed    messages.Zxid
-	committed   messages.Zxid
+	committed   messages.Zxid // as far as this server knows; see follower_commit.go
 	durable     messages.Zxid // on this server
 	window      history
 	moves       *MoveList // nil if the leader replicates no session moves
@@ -83,6 +83,7 @@ type Leader struct {
 	leaving  leaving
 
 	// The protocols that run alongside Zab. Each has its own state and methods, and refers to the leader for the learners and the quorum.
+	offers   leaderOffers
 	roster   leaderRoster
 	digests  leaderDigests
 	features leaderFeatures
@@ -191,6 +192,7 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}
 	}
 	l.roster.leader, l.digests.leader, l.features.leader = l, l, l
+	l.offers = leaderOffers{leader: l, latest: map[messages.ServerID]messages.Zxid{}}
 	l.health = leaderHealth{leader: l, lagged: map[messages.ServerID]bool{}}
 	if id := m.Identity; id != nil {
 		l.roster = leaderRoster{

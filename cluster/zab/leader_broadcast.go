@@ -7,11 +7,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Only the leader decides that a transaction is committed (scenarios leader/commit_* and learner/commits). A follower could often infer the
-// commit one round trip earlier, because its own fsync and the leader's may already form a quorum. Its clients could then see writes that
-// the leader does not know to be committed, and linearizable reads, reattached sessions and learner synchronization would all have to wait
-// for those writes. With all members on one machine, this optimization does not make writes measurably faster. It might be worthwhile for
-// members that are far apart.
+// The leader commits a transaction once a quorum has acknowledged it (scenarios leader/commit_* and learner/commits). A follower may
+// commit it earlier; see follower_commit.go.
 
 // lastCounter is where a leader transfers its leadership to itself, so that a new epoch begins: long before the counter would
 // run into the epoch (ZOOKEEPER-1277). If the transfer fails for counterMargin transactions the leader ends, and all elect.
@@ -76,6 +73,7 @@ func (l *Leader) Ack(m *messages.Ack, now int64) {
 	if m.Server == l.self {
 		l.durable = max(l.durable, m.Zxid)
 		l.advance(now)
+		l.offers.send()
 		l.finishTransfer()
 		return
 	}
@@ -99,6 +97,7 @@ func (l *Leader) advance(now int64) {
 		if n == 0 {
 			return
 		}
+		offersOpen := l.offers.highest > l.committed
 		l.commit(l.outstanding[:n:n])
 		l.commits.reach(uint64(l.committed), now, &l.pace.commit)
 		if c := l.change; c != nil && c.zxid <= l.committed {
@@ -109,6 +108,9 @@ func (l *Leader) advance(now int64) {
 			l.countReplies(now) // if this server is now the only voter, no further reply may arrive
 			l.completeConfirmations()
 		}
+		if offersOpen {
+			l.offers.advanced(now)
+		}
 	}
 }
 
@@ -118,7 +120,7 @@ func (l *Leader) commit(items []messages.Proposal) {
 	if l.outstanding = l.outstanding[len(items):]; len(l.outstanding) == 0 {
 		l.outstanding = nil
 	}
-	l.releaseRejections(upTo)
+	l.releaseRejections(func(c messages.Completion) bool { return c.After < upTo })
 	l.committed = upTo
 	l.window.add(items)
 	l.window.trim(l.limits.Window, l.limits.WindowBytes, l.durable)

@@ -19,7 +19,7 @@ type ConfirmLeadership struct {
 // confirmation is a request that waits for a quorum to reply to a heartbeat.
 type confirmation struct {
 	ConfirmLeadership
-	beat      uint64
+	checkpoint
 	committed messages.Zxid
 }
 
@@ -31,7 +31,7 @@ func (l *Leader) confirm(m ConfirmLeadership, now int64) {
 		m.Done(0, errNotEstablished)
 		return
 	}
-	l.confirmations = append(l.confirmations, confirmation{m, l.beat(now), l.committed})
+	l.confirmations = append(l.confirmations, confirmation{m, l.checkpoint(now), l.committed})
 	l.completeConfirmations()
 }
 
@@ -39,10 +39,10 @@ func (l *Leader) confirm(m ConfirmLeadership, now int64) {
 func (l *Leader) completeConfirmations() {
 	for len(l.confirmations) > 0 {
 		c := l.confirmations[0]
-		if !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= c.beat }) {
+		if !l.confirmed(c.checkpoint) {
 			return
 		}
 		l.confirmations = l.confirmations[1:]
-		c.Done(c.committed, nil)
+		c.Done(max(c.committed, l.offers.seen(c.checkpoint)), nil)
 	}
 }

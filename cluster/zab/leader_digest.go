@@ -35,6 +35,7 @@ type (
 		leader    *Leader
 		own       messages.TreeDigest
 		compared  int64                                     // when the last periodic comparison started
+		due       bool                                      // the next one waits for the commit of the open offers, and no further offer is sent
 		awaited   map[messages.ServerID]messages.Zxid       // the zxid at which each learner awaits the leader's digest
 		differing map[messages.ServerID]messages.TreeDigest // the last mismatching digest that each learner reported
 	}
@@ -61,6 +62,10 @@ func (d *leaderDigests) sendTo(s *learnerState) {
 func (d *leaderDigests) compare(now int64) {
 	l := d.leader
 	if !l.Active() || now-d.compared < digestInterval {
+		return
+	}
+	d.due = l.offers.highest > l.committed
+	if d.due {
 		return
 	}
 	d.compared = now

@@ -18,12 +18,19 @@ import (
 // the next one.
 type syncQueue struct {
 	beat    uint64 // of the latest heartbeat
-	waiting []messages.SyncRequest
-	round   uint64 // the heartbeat that answers waiting, 0: there is none under way
-	next    []messages.SyncRequest
+	waiting []pendingSync
+	round   checkpoint // the heartbeat that answers waiting; zero if none is in progress
+	next    []pendingSync
 
 	rejections, nextRejections []messages.Completion // these wait for the same rounds as waiting and next; see leader_rejections.go
 	unannounced                int                   // the number of rejections since the last proposal
+}
+
+// pendingSync is a request that waits for a round.
+type pendingSync struct {
+	messages.SyncRequest
+	// answered is true if the request was told to wait for an open offer. If no follower logs that offer, the round lifts the condition.
+	answered bool
 }
 
 // Syncs takes syncs in their place among the proposals.
@@ -33,20 +40,46 @@ func (l *Leader) Syncs(m *messages.SyncRequests, now int64) {
 	}
 	q := &l.syncs
 	to := &q.waiting
-	if q.round != 0 {
+	if q.round.beat != 0 {
 		to = &q.next
 	}
+	var answers []messages.Completion
 	for _, w := range m.Items {
 		if w.After == 0 {
 			w.After = l.committed
 		}
-		*to = append(*to, w)
+		paired := l.offers.paired(w.Server)
+		if paired {
+			after := max(w.After, l.offers.offeredToOthers(w.Server))
+			answers = append(answers, messages.Completion{Origin: w.Server, Ticket: w.Ticket, After: after})
+			if after <= max(w.After, l.committed) {
+				continue
+			}
+		}
+		*to = append(*to, pendingSync{SyncRequest: w, answered: paired})
 	}
-	if q.round != 0 {
-		return
+	if len(answers) > 0 {
+		l.complete(answers)
 	}
-	q.round = l.beat(now)
+	if q.round.beat == 0 && len(q.waiting) > 0 {
+		l.startRound(now)
+	}
+}
+
+// startRound sends the heartbeat for the waiting syncs and rejections.
+func (l *Leader) startRound(now int64) {
+	l.syncs.round = l.checkpoint(now)
 	l.proved()
+}
+
+// checkpoint sends a heartbeat whose replies confirm this leader.
+func (l *Leader) checkpoint(now int64) checkpoint {
+	return checkpoint{beat: l.beat(now), offered: l.offers.highest}
+}
+
+// confirmed reports whether this server still led at a checkpoint, and has committed all that clients may have seen by then.
+func (l *Leader) confirmed(c checkpoint) bool {
+	return l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= c.beat }) && l.offers.settled(c)
 }
 
 // beat sends a heartbeat to all learners and returns its number.
@@ -76,14 +109,14 @@ func (l *Leader) Pong(m *messages.Pong, now int64) {
 
 // countReplies acts on the replies to heartbeats. It must be called whenever a reply arrives or the quorum changes.
 func (l *Leader) countReplies(now int64) {
+	l.offers.releaseRevalidations()
 	l.proved()
 	l.left(now)
 	l.checkArrival(now)
 	l.checkSpace()
-	if q := &l.syncs; q.round == 0 && len(q.next)+len(q.nextRejections) > 0 {
+	if q := &l.syncs; q.round.beat == 0 && len(q.next)+len(q.nextRejections) > 0 {
 		q.waiting, q.next, q.rejections, q.nextRejections = q.next, nil, q.nextRejections, nil
-		l.syncs.round = l.beat(now)
-		l.proved()
+		l.startRound(now)
 	}
 }
 
@@ -100,14 +133,17 @@ func (l *Leader) checkSpace() {
 // proved answers the syncs of the round under way when a quorum has answered its heartbeat.
 func (l *Leader) proved() {
 	q := &l.syncs
-	if q.round == 0 || !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= q.round }) {
+	if q.round.beat == 0 || !l.confirmed(q.round) {
 		return
 	}
-	q.round = 0
+	seen := l.offers.seen(q.round)
 	answers := q.rejections
 	for _, w := range q.waiting {
-		answers = append(answers, messages.Completion{Origin: w.Server, Ticket: w.Ticket, After: w.After})
+		if !w.answered || seen < q.round.offered {
+			answers = append(answers, messages.Completion{Origin: w.Server, Ticket: w.Ticket, After: max(w.After, seen)})
+		}
 	}
+	q.round = checkpoint{}
 	q.waiting, q.rejections = nil, nil
 	l.complete(answers)
 }

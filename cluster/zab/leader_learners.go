@@ -106,7 +106,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 	if s == nil || s.phase != learnerAsked || l.ended {
 		return
 	}
-	if !l.checkHistory(s, m) {
+	if !l.checkHistory(s, m) || !l.offers.admit(s, m, now) {
 		return
 	}
 	s.phase, s.fresh, s.lastZxid, s.heard = learnerPromised, m.Fresh, m.Last, now

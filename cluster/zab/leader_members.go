@@ -86,7 +86,7 @@ func (l *Leader) MembersSaved(m *MembersSaved, now int64) {
 // committable is how many of the outstanding proposals can be committed now: none behind a change, because what counts
 // there is only clear when the change is committed.
 func (l *Leader) committable() (n int) {
-	upTo := quorum.CommittedUpTo(l.rules[0], l.ackedBy)
+	upTo := max(quorum.CommittedUpTo(l.rules[0], l.ackedBy), l.offers.proven)
 	if l.change == nil {
 		for n < len(l.outstanding) && l.outstanding[n].Header.Zxid <= upTo {
 			n++

@@ -81,6 +81,10 @@ func describeBroadcast(msg any) string {
 		return proposalsText(m.Items)
 	case *messages.Commit:
 		return zxidText(m.Zxid)
+	case *messages.Offer:
+		return zxidText(m.Zxid)
+	case *messages.Revalidate:
+		return fmt.Sprintf("session %d", int64(m.Session))
 	case *messages.Ping:
 		return fmt.Sprint(m.Beat) + when(m.Heard != 0, ", heard %d", m.Heard) + when(m.Last != 0, ", committed %s", zxidText(m.Last))
 	case *messages.Completions:

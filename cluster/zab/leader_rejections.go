@@ -9,7 +9,7 @@ import (
 // A rejected write leaves no transaction, but its error reveals a state: "node exists", "bad version". A leader that has been replaced
 // without noticing would reveal an old one. It could report that a lock node does not exist after another client was told that its create
 // succeeded. A rejection therefore waits for proof that this server still led when it made the decision: a heartbeat round, as for a sync,
-// or a quorum's acknowledgment of a later proposal.
+// or a quorum's acknowledgment of a later proposal. The request of a paired follower is its own proof (follower_commit.go).
 //
 // Rejections that are still waiting when leadership is transferred are dropped. No later write of their sessions has been committed, so
 // their servers resubmit them to the successor like any other pending request.
@@ -25,15 +25,18 @@ func (l *Leader) rejected(m *messages.RemoteCompletions, now int64) {
 	if !l.Active() {
 		return
 	}
+	if l.offers.paired(m.Server) {
+		l.complete(m.Items)
+		return
+	}
 	q := &l.syncs
 	q.unannounced += len(m.Items)
-	if q.round != 0 {
+	if q.round.beat != 0 {
 		q.nextRejections = append(q.nextRejections, m.Items...)
 		return
 	}
 	q.rejections = append(q.rejections, m.Items...)
-	q.round = l.beat(now)
-	l.proved()
+	l.startRound(now)
 }
 
 // announceRejections sends provisional copies of the waiting rejections that were decided since the last proposal.
@@ -52,16 +55,17 @@ func (l *Leader) announceRejections() {
 	l.complete(copies)
 }
 
-// releaseRejections sends the rejections that were decided before the given transaction was proposed. It must be called before the commit
-// is announced, because a commit processor needs the outcome of a write before a later write of the same session is committed.
-func (l *Leader) releaseRejections(committed messages.Zxid) {
+// releaseRejections sends the selected rejections. Those that were decided before a transaction was proposed must be sent before its commit
+// or offer, because a commit processor needs the outcome of a write before a later write of the same session is committed.
+func (l *Leader) releaseRejections(selected func(messages.Completion) bool) {
 	q := &l.syncs
 	var released []messages.Completion
 	release := func(c messages.Completion) bool {
-		if c.After < committed {
-			released = append(released, c)
+		if !selected(c) {
+			return false
 		}
-		return c.After < committed
+		released = append(released, c)
+		return true
 	}
 	q.rejections = slices.DeleteFunc(q.rejections, release)
 	q.nextRejections = slices.DeleteFunc(q.nextRejections, release)

@@ -88,6 +88,10 @@ var leaderCommands = commands[leaderScene]{
 	"reattach": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
 		r.l.sessionMoved(messages.SessionID(s.number("session", 0)), id)
 	}),
+	// revalidate session=N: a client asks to continue its session.
+	"revalidate": func(r *leaderScene, s *step) {
+		r.l.offers.revalidate(&messages.Revalidate{Session: messages.SessionID(s.number("session", 0))})
+	},
 	// reply IDS: the prep stage completes a request from each of these servers without a transaction.
 	"reply": forServers(func(r *leaderScene, _ *step, id messages.ServerID) {
 		r.requests++
@@ -323,13 +327,18 @@ func (r *leaderScene) join(s *step) {
 	r.printState(s)
 }
 
-// proposeNext reads: propose [count=N] [bytes=N] [zxid=Z]. The default is the next transaction, with a size of one byte.
+// proposeNext reads: propose [count=N] [bytes=N] [zxid=Z] [session=N] [opens]. The default is the next transaction, with a size of one
+// byte. With the flag, it opens the session.
 func (r *leaderScene) proposeNext(s *step) {
 	first := s.zxid("zxid", r.nextZxid())
 	items := proposals(first.Epoch(), int(first.Counter()), int(first.Counter())+int(s.number("count", 1))-1)
 	encoded := make([]byte, s.number("bytes", 1))
 	for i := range items {
 		items[i].Encoded = encoded
+	}
+	items[0].Header.Session = messages.SessionID(s.number("session", 0))
+	if s.flag("opens") {
+		items[0].Header.Op = messages.OpCreateSession
 	}
 	r.l.Propose(items, r.now)
 }

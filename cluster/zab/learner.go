@@ -17,6 +17,7 @@ type Learner struct {
 	applied  messages.Zxid // released to the commit stage
 	pending  []messages.Proposal
 	upToDate bool
+	offers   learnerOffers
 }
 
 // NewLearner makes the core of a server whose epochs and log are these.
@@ -82,6 +83,9 @@ func (l *Learner) own(p *messages.Proposal) {
 
 // Commit gives the proposals that are committed now, in order. It is an error to commit what was never proposed here.
 func (l *Learner) Commit(upTo messages.Zxid) ([]messages.Proposal, error) {
+	if upTo <= min(l.applied, l.offers.offered) {
+		return nil, nil // this server has committed it on an offer
+	}
 	n := 0
 	for n < len(l.pending) && l.pending[n].Header.Zxid <= upTo {
 		n++

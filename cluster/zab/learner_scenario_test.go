@@ -39,6 +39,17 @@ var learnerCommands = commands[Learner]{
 			s.printf("apply %s", proposalsText(items))
 		}
 	},
+	"offer": func(l *Learner, s *step) {
+		if items, err := l.offer(s.zxid("zxid", 0)); !s.refused(err) {
+			s.printf("apply %s", proposalsText(items))
+		}
+	},
+	// logged zxid=Z: the learner's own log is durable up to Z.
+	"logged": func(l *Learner, s *step) {
+		if items, err := l.acknowledged(s.zxid("zxid", 0)); !s.refused(err) {
+			s.printf("apply %s", proposalsText(items))
+		}
+	},
 	"inform": func(l *Learner, s *step) {
 		if items := scanProposals(s); !s.refused(l.Inform(items)) {
 			s.printf("apply %s", proposalsText(items))

@@ -117,6 +117,7 @@ var registered = []struct {
 	{157, messages.SessionMoves{}},
 	{158, messages.TokenProof{}},
 	{159, messages.DiskWait{}},
+	{160, messages.Offer{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

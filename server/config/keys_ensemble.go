@@ -61,6 +61,10 @@ var ensembleTimingGroup = &keyGroup{
 			func(c *Config) any { return &c.Ensemble.LeaderTimeout },
 			"Time in milliseconds after which a silent leader is replaced, if a quorum has lost it. False alarms raise it for a while. 0 waits "+
 				"for `syncLimit`, as ZooKeeper does. `syncLimit` also applies if it is shorter.").orOff().ours(),
+		keyBool("followerCommit", "false", func(c *Config) any { return &c.Ensemble.FollowerCommit },
+			"Lets a follower answer writes and syncs after one round trip to the leader instead of two, if both have this setting and are a "+
+				"quorum together, as with three voters. A read without `sync` on the leader can then miss another session's completed write, "+
+				"as on any follower.").ours(),
 		keyBool("localSessionsEnabled", "false", func(c *Config) any { return &c.Session.LocalEnabled },
 			"Creates new sessions as local sessions, which are known only to the server that the client is connected to. A local session is not "+
 				"replicated, cannot own ephemeral nodes, and ends when its client moves to another server or its server restarts."),

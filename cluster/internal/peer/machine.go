@@ -26,6 +26,7 @@ type Config struct {
 	StandaloneEnabled bool // a server whose files list one member starts standalone
 	KeeperEnabled     bool // keeper.compatible
 	TLSPort           bool // secureClientPort is set
+	FollowerCommit    bool
 
 	Tick           time.Duration
 	SyncLimit      time.Duration
