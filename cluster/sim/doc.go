@@ -94,6 +94,19 @@
 // judges it by what its clients receive (guards_scene_test.go). The patches in .ci/mutants remove those conditions, and the CI step
 // "mutation" checks that the test then fails.
 //
+// # Distance
+//
+// With followerCommit, a follower's clients can know of a write before the leader does. Half of the seeds of every mode set the key, some
+// only on some members or until a restart. In a third, the members are far apart and the clients are near (distance.go). The flag -distant
+// gives every seed both:
+//
+//	go test ./cluster/sim -run 'TestFailover$' -distant -seeds 2000 -from N -timeout 0 -v
+//
+// Random faults rarely meet the moment between an offer and its commit. TestHeldMessages therefore stops a write at each message and each
+// fsync, tries each action and each pair of actions meanwhile, and then delivers or loses the messages (held_test.go). A failure names
+// its scenario for the flag -held.replay. follower_commit_test.go counts round trips, and checks the progress beside full and hung disks,
+// the leases of sessions and the comparison of digests. The patches .ci/mutants/follower-*.patch show that these tests can fail.
+//
 // # Flow control
 //
 // The tests named TestFlood… check L11 (flood_test.go). They count the transactions and bytes that are committed ahead of a quiet client's

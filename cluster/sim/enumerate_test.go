@@ -113,6 +113,9 @@ func (s faultScenario) check(t *testing.T, prepared *World) string {
 		log = os.Stdout
 	}
 	w := s.setup.newWorld(hashOf(s.String()), log)
+	if spread(hashOf(s.String(), "key"))%2 == 0 {
+		w.plan.followerCommit = keyOnAll
+	}
 	w.continueFrom(prepared)
 	trial := &faultTrial{incident: incident{operator: w.operator}}
 	trial.inject(s.faults)

@@ -11,6 +11,22 @@ import (
 // LongFlag is the flag -long.
 var LongFlag = longFlag
 
+// Placed lets the seed choose followerCommit and the distance between the members. If distant is true, the run has both.
+func Placed(o Options, distant bool) Options {
+	o.placement = placementOf(distant)
+	return o
+}
+
+func placementOf(distant bool) placement {
+	if distant {
+		return placedDistantly
+	}
+	return placedBySeed
+}
+
+// DistantFlag is the flag -distant.
+var DistantFlag = distantFlag
+
 // WithOperator returns the options of a run with operator actions.
 func WithOperator(o Options) Options {
 	o.commands = newJoining().commands()

@@ -113,6 +113,7 @@ func (w *World) delay(from, to string) time.Duration {
 	if w.plan.jitter > 0 {
 		d += w.between(0, w.plan.jitter)
 	}
+	d = w.placed(from, to, d)
 	for _, s := range w.servers {
 		if s.name == from || s.name == to {
 			d += s.lag

@@ -22,6 +22,7 @@ type sceneConn struct {
 	timeout  time.Duration // as granted
 	record   *guarantees.Connection
 	seen     messages.Zxid // the lastZxidSeen of a connection that continues this one
+	newest   messages.Zxid // the highest zxid in a reply
 	xid      int32
 	pending  []*sceneCall
 	unsent   []byte // that the network has not accepted yet
@@ -29,6 +30,8 @@ type sceneConn struct {
 	events   int
 	ready    bool
 	closed   bool
+
+	onGranted func(*sceneConn) // may be nil
 }
 
 // sceneCall is a request and, once answered is true, its reply.
@@ -119,6 +122,9 @@ func (c *sceneConn) received(chunk []byte, _ error) {
 			r, err := jute.DecodeConnectResponse(frame)
 			c.session, c.password, c.ready = r.Session, append([]byte(nil), r.Password...), err == nil
 			c.timeout = time.Duration(r.Timeout) * time.Millisecond
+			if c.onGranted != nil && c.timeout > 0 {
+				c.onGranted(c)
+			}
 			continue
 		}
 		d := jute.NewDecoder(frame)
@@ -132,6 +138,7 @@ func (c *sceneConn) received(chunk []byte, _ error) {
 		}
 		*c.pending[0] = sceneCall{conn: c, answered: true, code: h.Err, body: append([]byte(nil), d.Rest()...), zxid: h.Zxid, events: c.events}
 		c.pending = c.pending[1:]
+		c.newest = max(c.newest, h.Zxid)
 	}
 }
 

@@ -44,7 +44,23 @@ func newScene(t *testing.T, voters int, tune ...func(*plan)) *scene {
 
 // newSeededScene is like newScene. The seed decides the order in which actors run.
 func newSeededScene(t *testing.T, seed uint64, voters int, tune ...func(*plan)) *scene {
-	e := &scene{t: t}
+	e := buildScene(seed, voters, tune...)
+	e.t = t
+	t.Cleanup(func() {
+		if !e.panics && strings.Contains(e.log.String(), "panic") {
+			t.Error("an actor has panicked")
+		}
+		if t.Failed() {
+			t.Log(lastLines(e.log.String(), 60))
+		}
+		e.kill(e.servers...)
+	})
+	return e
+}
+
+// buildScene returns a scene that belongs to no test, so the caller must not use the methods that can fail one.
+func buildScene(seed uint64, voters int, tune ...func(*plan)) *scene {
+	e := &scene{}
 	intercept := func(a *recorder, ctx actor.Context) bool {
 		return slices.ContainsFunc(e.hooks, func(hook interceptor) bool { return hook(a, ctx) })
 	}
@@ -57,15 +73,6 @@ func newSeededScene(t *testing.T, seed uint64, voters int, tune ...func(*plan)) 
 			f(p)
 		}
 	}})
-	t.Cleanup(func() {
-		if !e.panics && strings.Contains(e.log.String(), "panic") {
-			t.Error("an actor has panicked")
-		}
-		if t.Failed() {
-			t.Log(lastLines(e.log.String(), 60))
-		}
-		e.kill(e.servers...)
-	})
 	return e
 }
 

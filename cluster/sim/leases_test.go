@@ -106,6 +106,7 @@ func playShortFault(t *testing.T, seed uint64, leaderTimeout time.Duration) (dis
 	r := rand.New(rand.NewPCG(seed, 1))
 	e := newScene(t, pick(r, 3, 3, 5), leaseTiming, func(p *plan) {
 		p.leaderTimeout, p.holdClients = leaderTimeout, pick(r, p.holdClients, p.holdClients, time.Millisecond)
+		p.drawPlacement(rand.New(rand.NewPCG(seed, 80)), placementOf(*distantFlag))
 	})
 	s := e.begin()
 	var conns []*sceneConn

@@ -26,6 +26,8 @@ type Options struct {
 	bug         interceptor      // a planted bug
 	serverLog   io.Writer        // replaces Log, and omits the actors' messages, which are expensive to format
 
+	placement placement // see distance.go
+
 	outstandingLimit int64 // of a run whose seed draws none; 0: the default
 }
 

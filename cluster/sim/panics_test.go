@@ -32,6 +32,9 @@ func newPanicRun(seed uint64) *panicRun {
 			snapCount: 100, segmentBytes: 64 << 10, buffer: 1 << 20, largest: 1, delay: 200 * time.Microsecond, jitter: time.Millisecond,
 			localSessions: seed%2 == 0, localUpgrading: seed%2 == 0,
 		}
+		if spread(seed)%2 == 0 {
+			p.followerCommit = keyOnAll
+		}
 	}})
 	for _, s := range r.servers {
 		s.start()

@@ -66,6 +66,11 @@ type plan struct {
 	incidents         int      // see doubts.go
 	causes            []*cause // of those incidents
 	hasty             bool     // in each incident, members lag, the operator recovers early, and the chosen server is then cut off
+
+	followerCommit keyUse            // "": no member has the key
+	withoutKey     messages.ServerID // for keyOnAllButOne
+	distant        bool              // delay and jitter apply between members, and a hundredth of them to clients
+	remote         messages.ServerID // is twice as distant as the others; 0: none is
 }
 
 func newPlan(r *rand.Rand) plan {

@@ -75,6 +75,9 @@ func newSequence(g origin, log io.Writer) *sequence {
 			voters: maxMachines, tick: 2 * time.Second, initLimit: 300, syncLimit: 5, commitLogCount: 500, snapshotFactor: 0.33,
 			snapCount: 100_000, segmentBytes: 4 << 10, buffer: 64 << 10, delay: 200 * time.Microsecond, reconfig: true,
 		}
+		if spread(hashOf(g.String()))%2 == 0 {
+			p.followerCommit = keyOnAll
+		}
 	}
 	w := newWorld(o)
 	w.checksAtEnd, w.operator.edited = true, true

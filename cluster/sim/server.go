@@ -214,6 +214,7 @@ func (s *server) assemble(l *life) (err error) {
 	}
 	l.options = p.actorOptions(s.id)
 	l.options.Stages = s.w.stages
+	l.options.FollowerCommit = s.followerCommit()
 	root := l.rt.System.Root
 	if l.listener, err = root.SpawnNamed(connection.NewListener(l.rt, client, connection.ListenerOptions{}), "listener"); err != nil {
 		return err

@@ -179,6 +179,7 @@ func TestHeldRequests(t *testing.T) {
 
 // runSeeds runs the seeds that the flags specify. The default is the usual number, or half of it with -short. A sample replaces that
 // default unless -long is set, as it is in the CI step "sim". Choose its seeds so that they cover many of the events in the statistics.
+// The seeds of a sample have neither followerCommit nor distant members without -distant, because some of them reproduce a particular run.
 func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options, sample ...uint64) {
 	t.Helper()
 	n, seedAt := *seeds, func(i uint64) uint64 { return *from + i }
@@ -213,6 +214,9 @@ func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options, sa
 	sum := figures{began: time.Now()}
 	for i := uint64(0); i < n && len(stop) == 0; i++ {
 		o := kind(sim.Options{Seed: seedAt(i), Moves: *moves, Tail: *tail, Log: log})
+		if *sim.DistantFlag || !slices.Contains(sample, o.Seed) {
+			o = sim.Placed(o, *sim.DistantFlag)
+		}
 		r := sim.Run(o)
 		sum.add(&r)
 		if r.Property != "" {

@@ -145,6 +145,7 @@ func newWorld(o Options) *World {
 	if o.largeWrites {
 		w.plan.stepSize = 1
 	}
+	w.plan.drawPlacement(rand.New(rand.NewPCG(o.Seed, 80)), o.placement)
 	w.history = newHistory(w)
 	w.startClientHistory()
 	w.net = clustertest.NewNetwork(w.steps, w.clock, o.Seed)
