@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [fuzz, sim, triples, quadruples, chaos, kill, mutation, applications]
+        step: [fuzz, sim, triples, held, quadruples, chaos, kill, mutation, applications]
     env:
       CI_KEEP: 1
       CI_TIMEOUT: 13500
