@@ -75,6 +75,7 @@ func runWithFaults(t *testing.T, o servertest.Options, prepare func(*chaos) func
 	o.Keys = features.Keys()
 	o.Keys["snapCount"] = snapshots
 	e := newEnsemble(t, o)
+	e.drawFollowerCommit(seed)
 	e.record(features)
 	c := &chaos{ensemble: e, rng: rng, kinds: map[string]int{}}
 	inject := prepare(c)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -21,8 +22,9 @@ import (
 // ensemble adds the history of client connections to an ensemble of processes.
 type ensemble struct {
 	*servertest.Ensemble
-	t        *testing.T
-	recorder *modeltest.Recorder // nil unless the client connections are recorded
+	t          *testing.T
+	recorder   *modeltest.Recorder // nil unless the client connections are recorded
+	keyChanges *rand.Rand          // nil unless followerCommit changes when a member restarts after a fault
 }
 
 // newEnsemble configures an ensemble of the target and starts no member. With o.Faults, members give up a silent peer after five ticks.
@@ -47,6 +49,34 @@ func newEnsemble(t *testing.T, o servertest.Options) *ensemble {
 	e.reportOmitted("network faults", o.Faults, e.SeparateHosts())
 	e.reportOmitted("power failures", o.PowerFailures, e.PowerFailures())
 	return e
+}
+
+// drawFollowerCommit sets followerCommit for half of the seeds, before the members start. In a third of those runs, each member draws its
+// own value at each start.
+func (e *ensemble) drawFollowerCommit(seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 2))
+	if rng.IntN(2) == 1 || !strict() {
+		return
+	}
+	if rng.IntN(3) == 0 {
+		e.keyChanges = rng
+		e.t.Log("followerCommit changes at each start")
+		e.changeFollowerCommit()
+		return
+	}
+	e.t.Log("followerCommit=true")
+	for _, m := range e.Members {
+		m.Set("followerCommit=true")
+	}
+}
+
+// changeFollowerCommit draws the key for the members that are not running, if the seed has chosen that.
+func (e *ensemble) changeFollowerCommit() {
+	for _, m := range e.Members {
+		if e.keyChanges != nil && !m.Running() {
+			m.Set(fmt.Sprint("followerCommit=", e.keyChanges.IntN(3) > 0))
+		}
+	}
 }
 
 // reportOmitted logs why the machine cannot inject a kind of fault that the test wants.

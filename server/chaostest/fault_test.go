@@ -198,5 +198,6 @@ func (e *ensemble) mend() {
 	for _, m := range e.Running() {
 		m.Resume()
 	}
+	e.changeFollowerCommit()
 	e.StartAll()
 }

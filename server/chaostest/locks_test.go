@@ -38,6 +38,7 @@ func TestLockSafety(t *testing.T) {
 		// ZooKeeper reads this setting only as a property. The other options leave more CPU time for the short sessions.
 		Program: target(t, "-Dreadonlymode.enabled=true", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
 	})
+	e.drawFollowerCommit(seed)
 	e.StartAll()
 	timeout := 3 * *tickFlag // sessions expire two ticks before an isolated member stops answering pings
 	run, err := locktest.NewRun(t.Context(), locktest.Config{
