@@ -19,7 +19,7 @@ type span struct {
 	from, to uint64
 	// ticket is the request id that belongs to the xid from, if the requests have ids. Those are consecutive too.
 	ticket messages.RequestID
-	// cumulative is set for an acknowledgment or a commit, whose range starts after that of the previous one.
+	// cumulative is set for an acknowledgment, an offer or a commit, whose range starts after that of the previous one.
 	cumulative bool
 }
 
@@ -55,12 +55,20 @@ func spansOf(s *engine.Step, message any) (list spans) {
 			s.Peer = m.Server
 		}
 		list = spans{{space: zxids, to: uint64(m.Zxid), cumulative: true}}
+	case *messages.Offer:
+		list = announcementSpans(s, m.Zxid)
 	case *messages.Commit:
-		if s.Actor != linkActor { // the leader's links cannot be told apart
-			list = spans{{space: zxids, to: uint64(m.Zxid), cumulative: true}}
-		}
+		list = announcementSpans(s, m.Zxid)
 	}
 	return list
+}
+
+// announcementSpans returns the range of an offer or a commit that the leader sends to a follower.
+func announcementSpans(s *engine.Step, upTo messages.Zxid) spans {
+	if s.Actor == linkActor { // the leader's links cannot be told apart
+		return nil
+	}
+	return spans{{space: zxids, to: uint64(upTo), cumulative: true}}
 }
 
 func (list *spans) addRequest(r *messages.Request) {

@@ -183,6 +183,10 @@ func (l *stepLog) find(keys []key, sinceUs, nowUs int64) (steps [][]step, keptUs
 		if e.cumulative {
 			series := step{Actor: e.Actor, Message: e.Message, Peer: e.Peer}
 			from, reached[series] = reached[series]+1, max(reached[series], e.to)
+			if e.Message == "Offer" { // it has no effect on transactions whose commit came first
+				series.Message = "Commit"
+				from = max(from, reached[series]+1)
+			}
 		}
 		add := func(i int) {
 			if list := steps[i]; len(list) < maxSteps && !slices.Contains(list, e.step) {

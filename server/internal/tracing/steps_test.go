@@ -92,3 +92,78 @@ func TestWaterfallDoesNotDependOnClocks(t *testing.T) {
 		}
 	}
 }
+
+// An offer belongs to the transactions that are not committed yet.
+func TestOffersAreFound(t *testing.T) {
+	clock := actortest.NewClock()
+	log := newStepLog(clock, 64)
+	for _, message := range []any{&messages.Commit{Zxid: 20}, &messages.Offer{Zxid: 21}, &messages.Commit{Zxid: 21}} {
+		clock.Advance(time.Millisecond, func() {})
+		log.observe(engine.Step{Actor: linkActor}, message)()
+		log.observe(engine.Step{Actor: learnerActor}, message)()
+	}
+	steps, _ := log.find([]key{{Zxid: 20}, {Zxid: 21}}, 0, clock.MonoUs())
+	for i, want := range [][]string{{"Commit"}, {"Offer", "Commit"}} {
+		var got []string
+		for _, s := range steps[i] {
+			got = append(got, s.Message)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("key %d: got %q, want %q", i, got, want)
+		}
+	}
+}
+
+// The link takes 1000 in each direction, and the leader's clock is ahead by skew.
+func TestWaterfallWithFollowerCommit(t *testing.T) {
+	const skew = 70_000
+	onLeader := func(actor, message string, us int64) step {
+		return step{Actor: actor, Message: message, Peer: 2, BeganUs: skew + us, EndedUs: skew + us}
+	}
+	onFollower := func(actor, message string, us int64) step {
+		return step{Actor: actor, Message: message, BeganUs: us, EndedUs: us}
+	}
+	for name, c := range map[string]struct {
+		steps byMember
+		want  []string
+	}{
+		"a write": {
+			byMember{
+				1: {
+					onLeader(handlerActor, "Requests", 1000), onLeader(leaderActor, "Proposals", 1000), onLeader(handlerActor, "Offer", 1100),
+					onLeader(handlerActor, "Ack", 3200), onLeader(handlerActor, "Commit", 3200),
+				},
+				2: {
+					onFollower(linkActor, "Requests", 0), onFollower(learnerActor, "Propose", 2000), onFollower(learnerActor, "Offer", 2100),
+					onFollower(linkActor, "Ack", 2200), onFollower(learnerActor, "Ack", 2230), onFollower(learnerActor, "Commit", 4200),
+				},
+			},
+			[]string{"Requests 0+1000", "Propose 1000+1000", "Offer 1100+1000", "Ack 2200+1000", "Ack waits 30", "Commit 3200+1000"},
+		},
+		"a sync with two answers": {
+			byMember{
+				1: {
+					onLeader(handlerActor, "Requests", 1000), onLeader(handlerActor, "RemoteCompletions", 1000),
+					onLeader(handlerActor, "RemoteCompletions", 3000),
+				},
+				2: {
+					onFollower(linkActor, "Requests", 0), onFollower(learnerActor, "RemoteCompletions", 2000),
+					onFollower(learnerActor, "RemoteCompletions", 4000),
+				},
+			},
+			[]string{"Requests 0+1000", "RemoteCompletions 1000+1000", "RemoteCompletions 3000+1000"},
+		},
+	} {
+		var got []string
+		for _, s := range waterfall(2, key{RepliedUs: 2300}, c.steps) {
+			if s.Actor == network {
+				got = append(got, fmt.Sprintf("%s %d+%d", s.Message, s.StartUs, s.WorkUs))
+			} else if s.Actor == learnerActor && s.WaitUs != 0 {
+				got = append(got, fmt.Sprintf("%s waits %d", s.Message, s.WaitUs))
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s:\n got %q\nwant %q", name, got, c.want)
+		}
+	}
+}

@@ -96,7 +96,7 @@ func align(leader, id messages.ServerID, steps byMember, offsets map[messages.Se
 	})
 	down := hops(steps[leader], steps[id], func(sent, got step) bool {
 		switch {
-		case got.Actor != learnerActor:
+		case !fromLeader(got.Actor, got.Message):
 			return false
 		case got.Message == "Propose": // the handler passes on frames that the leader has encoded for all learners
 			return sent.Actor == leaderActor && sent.Message == "Proposals"
@@ -130,11 +130,17 @@ func align(leader, id messages.ServerID, steps byMember, offsets map[messages.Se
 	return rows
 }
 
-// hops pairs each step of the receiver with the sender's last step that fits. After a failover, the earlier ones went to another leader.
+// fromLeader reports whether a step receives a message from the leader. With followerCommit, the learner also gets its own log's Ack.
+func fromLeader(actor, message string) bool { return actor == learnerActor && message != "Ack" }
+
+// hops pairs the receiver's steps with the sender's steps that fit, from the last to the first. After a failover, the earlier ones involve
+// another leader. A sync or a rejection may be answered twice.
 func hops(sender, receiver []step, fits func(sent, got step) bool) (list []hop) {
-	for _, got := range receiver {
-		for _, sent := range slices.Backward(sender) {
-			if fits(sent, got) {
+	paired := make([]bool, len(sender))
+	for _, got := range slices.Backward(receiver) {
+		for i, sent := range slices.Backward(sender) {
+			if !paired[i] && fits(sent, got) {
+				paired[i] = true
 				list = append(list, hop{got.Message, sent.EndedUs, got.BeganUs})
 				break
 			}
@@ -156,7 +162,7 @@ func quickest(list []hop) int64 {
 func addWaits(rows []trace.Step, origin messages.ServerID) {
 	for i := range rows {
 		s := &rows[i]
-		if s.Actor == network || s.Actor == learnerActor || (s.Actor == handlerActor && (s.Message == "Requests" || s.Message == "Ack")) {
+		if s.Actor == network || fromLeader(s.Actor, s.Message) || (s.Actor == handlerActor && (s.Message == "Requests" || s.Message == "Ack")) {
 			continue
 		}
 		previous := int64(-1)
