@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"context"
 	"errors"
 	"time"
 
@@ -33,6 +34,32 @@ func (e *Env) Children(path string) []Node {
 // Committed returns a view of this server's tree, which changes as transactions are applied. It lacks the writes that are still in flight,
 // so a rule that compares it with a limit lets concurrent writes exceed that limit. Use TreeAfter for such a rule.
 func (e *Env) Committed() View { return View{read: e.Read} }
+
+// catchUpInterval is how often CatchUp checks the tree.
+const catchUpInterval = 500 * time.Microsecond
+
+// CatchUp waits until a leader's tree has the writes that followers may have answered. With followerCommit, a client's next request can
+// reach BeforePrep while Committed still lacks its previous write. CatchUp returns immediately without that setting, or if Env.Role is not
+// RoleLeader.
+//
+// The wait takes up to one round trip between members, so call it in a child or a goroutine, and not in Handle. It fails if ctx ends.
+func (e *Env) CatchUp(ctx context.Context) error {
+	if !e.env.Options.FollowerCommit || e.Role != RoleLeader {
+		return nil
+	}
+	logged := messages.Zxid(e.env.Recovery.Log.SyncedZxid()) // the leader offers only what it has logged
+	for e.LastZxid() < logged {
+		due := make(chan struct{})
+		timer := e.Clock.After(catchUpInterval, func() { close(due) })
+		select {
+		case <-due:
+		case <-ctx.Done():
+			timer.Stop()
+			return ctx.Err()
+		}
+	}
+	return nil
+}
 
 // TreeAfter returns a view of the tree as it will be if the item is committed. The view includes all earlier writes, whether or not they
 // are committed, and all operations of the item itself. It is valid until the item is released. TreeAfter panics at hook points other

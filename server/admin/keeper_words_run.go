@@ -53,6 +53,7 @@ func logInfo(ctx context.Context, a *Server) (string, error) {
 	text := fmt.Sprintf("first_log_idx\t%d\nfirst_log_term\t%d\nlast_log_idx\t%d\nlast_log_term\t%d\nlast_committed_log_idx\t%[3]d\n",
 		uint64(first), first.Epoch(), uint64(last), last.Epoch())
 	if leader, err := a.prober.LeaderZxid(ctx); err == nil {
+		leader = max(leader, last) // with followerCommit, this server can know of a commit first
 		text += fmt.Sprintf("leader_committed_log_idx\t%d\ntarget_committed_log_idx\t%[1]d\n", uint64(leader))
 	}
 	return text + fmt.Sprintf("last_snapshot_idx\t%d\n", uint64(snapshot)), nil

@@ -57,6 +57,8 @@ type Options struct {
 	Connect func(context.Context) (*client.Client, error)
 	Stalled func() bool     // reports whether this server's disk has stalled; may be nil
 	Clients func() []string // returns the members' client addresses; may be nil
+
+	FollowerCommit bool // the leader's tree may lack answered writes
 }
 
 // Service restores backups. It is safe for concurrent use.

@@ -191,7 +191,7 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 
 // ask sends the request for writes[i] to the admission server.
 func (a *admission) ask(ctx context.Context, item *custom.Item, writes []admissionWrite, i int, old *oldNodes) (admissionResponse, error) {
-	node, err := old.get(&writes[i])
+	node, err := old.get(ctx, &writes[i])
 	if err != nil {
 		return admissionResponse{}, err
 	}

@@ -1,6 +1,7 @@
 package stages
 
 import (
+	"context"
 	"fmt"
 	"path"
 	"strings"
@@ -82,22 +83,41 @@ type oldNodes struct {
 }
 
 // get returns the node that a write changes, or nil if it does not exist.
-func (o *oldNodes) get(w *admissionWrite) (_ *oldNode, err error) {
+func (o *oldNodes) get(ctx context.Context, w *admissionWrite) (_ *oldNode, err error) {
 	node, ok := o.written[w.Path]
 	if w.Sequential {
 		node = nil
 	} else if !ok {
-		o.env.Read(func(t *tree.Tree) {
-			if n, ok := t.LookupString(w.Path); ok {
-				node = &oldNode{n.Data(), n.Version()}
+		node = o.read(w.Path)
+		if w.contradicts(node) { // the client may know of a write that only a follower has committed
+			if err := o.env.CatchUp(ctx); err != nil {
+				return nil, fmt.Errorf("wait for the commit of earlier writes: %w", err)
 			}
-		})
+			node = o.read(w.Path)
+		}
 		if node != nil {
 			node.data, err = o.plain(w.Path, node.data)
 		}
 	}
 	o.last = node
 	return node, err
+}
+
+func (o *oldNodes) read(path string) (node *oldNode) {
+	o.env.Read(func(t *tree.Tree) {
+		if n, ok := t.LookupString(path); ok {
+			node = &oldNode{n.Data(), n.Version()}
+		}
+	})
+	return node
+}
+
+// contradicts reports whether the write expects another state of its node. The version of a setACL is that of the ACL.
+func (w *admissionWrite) contradicts(node *oldNode) bool {
+	if w.Op == messages.OpCreate {
+		return node != nil
+	}
+	return node == nil || (w.Op != messages.OpSetACL && w.Version != -1 && w.Version != node.version)
 }
 
 // plain returns a stored value in the form that the admission server receives.

@@ -40,7 +40,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 		Members: env.Members, Root: system.Root, Role: system.NewLocalPID(role), View: env.View, Leader: s.leader, Epoch: s.epoch,
 		Store: env.Store, FS: env.FS, Dir: path.Join(env.Config.Data.Dir, "troupe", "backups"), Archive: env.Config.Backup.Dir,
 		Clock: env.Runtime.Clock, Release: env.Build.Version, Backups: env.Backups, Keeper: env.Keeper, Connect: s.connect,
-		Stalled: func() bool { return env.Runtime.DiskStall().Stalled }, Clients: s.clients,
+		Stalled: func() bool { return env.Runtime.DiskStall().Stalled }, Clients: s.clients, FollowerCommit: env.Config.Ensemble.FollowerCommit,
 	})
 	return feature.Parts{Stop: env.Backups.TrackTimelines(env.Runtime)}, nil
 }

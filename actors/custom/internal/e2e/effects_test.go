@@ -96,6 +96,7 @@ var methodEffects = []struct {
 	{"Item.Zxid", "ww+++.", func(x *trial) { x.ok = x.item.Zxid() != 0 }},
 
 	{"Env.After", "++++++", func(x *trial) { x.env.After(time.Millisecond, x.fire) }},
+	{"Env.CatchUp", "++++++", func(x *trial) { x.ok = x.env.CatchUp(x.env.Lifetime()) == nil }},
 	{"Env.Children", "++++++", func(x *trial) { x.ok = len(x.env.Children("/x/")) == 1 }},
 	{"Env.Committed", "++++++", func(x *trial) { v := x.env.Committed(); x.ok = v.NumChildren("/x/") == 1 && v.NumDescendants("x") == 1 }},
 	{"Env.Context", "+++++.", func(x *trial) { ctx, cancel := x.env.Context(*x.item); x.ok = ctx.Err() == nil; cancel() }},
