@@ -146,7 +146,25 @@ source_files() { # pathspec...
 }
 
 # build_troupe builds the static binary, CI_TEMP/troupe. All steps of a run share it.
-build_troupe() { once "$CI_TEMP/troupe" go build -o "$CI_TEMP/troupe" ./cmd/troupe; }
+build_troupe() {
+	if [ -n "${DISTANT_MS-}" ]; then
+		once "$CI_TEMP/troupe" build_distant_troupe
+	else
+		once "$CI_TEMP/troupe" go build -o "$CI_TEMP/troupe" ./cmd/troupe
+	fi
+}
+
+# build_distant_troupe puts a script in place of the binary. Its servers have followerCommit, and .ci/distant delays their connections.
+build_distant_troupe() {
+	go build -o "$CI_TEMP/distant/troupe" ./cmd/troupe || return
+	install /dev/stdin "$CI_TEMP/troupe" <<-SCRIPT
+		#!/bin/sh
+		[ "\$1" = serve ] || exec "$CI_TEMP/distant/troupe" "\$@"
+		export TROUPE_FOLLOWER_COMMIT=true
+		grep -q allow /proc/self/setgroups || exec "$CI_TEMP/distant/troupe" "\$@" # in a test's user namespace
+		exec $(command -v setpriv) --groups $DISTANT_GROUP "$CI_TEMP/distant/troupe" "\$@"
+	SCRIPT
+}
 
 # build_commit builds the binary of a commit as CI_TEMP/troupe-COMMIT, from the files in CI_TEMP/source-COMMIT. All steps share them.
 build_commit() { once "$CI_TEMP/troupe-$1" extract_and_build "$1"; }
