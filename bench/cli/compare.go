@@ -54,11 +54,14 @@ With --ensemble 3, each runs as three servers on this machine, with clients on a
 The fill is then smaller, startup is not measured, and the leader is killed a few times.
 It is also frozen a few times, which looks like a failed machine to the other members.
 The report then shows the pauses, the disconnected clients and the failed requests.
+--round-trip delays the links between the members, but not the clients' connections. It needs no root.
+It adds rows such as "distant follower: write": the median time of each step of a session.
 With --both, standalone servers are compared first, then ensembles.
 Eight bundled workloads of troupe bench run are measured too; --workloads selects others.
 A --rows pattern that contains "neighbor" times a quiet client during floods: 1 writer, 20 writers,
 55 writers, large writes, large reads, large mix, listings, watches and churn. A failed request of
 the quiet client counts as 15s. Failure counts are totals of all rounds and do not change the exit code.
+A pattern that contains "200 kB" selects the row "set of 200 kB w32 c8", which writes gigabytes.
 Both servers are warmed up with each load before it is measured. The column "limit" is a
 baseline, not a bound: the result of a bare server that does the least possible work.
 The raw results, the table, an HTML report, a PNG image and the server logs go to --out.
@@ -85,6 +88,7 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	set.IntVar(&f.cfg.FillKeys, "fill", f.cfg.FillKeys,
 		"number of znodes for the fill and startup measurements, 400000 for ensembles; 0 skips them")
 	set.IntVar(&f.cfg.Ensemble, "ensemble", 0, "ensemble size, 3 or more; 0 for standalone servers")
+	set.DurationVar(&f.cfg.RoundTrip, "round-trip", 0, "round trip to add between members, 1ms to 400ms; requires --ensemble")
 	set.BoolVar(&f.both, "both", false, "compare standalone servers, then ensembles, in one report")
 	set.IntVar(&f.cfg.Watchers, "watchers", f.cfg.Watchers, "number of sessions that watch one key; 0 skips this measurement")
 	set.IntVar(&f.cfg.Kills, "kills", f.cfg.Kills, "how many times to kill the leader per round (ensembles only); 0 for never")
@@ -121,7 +125,7 @@ func (f *compareFlags) bindSubjects(set *pflag.FlagSet) {
 	}
 	set.StringVar(&f.troupe, "troupe", self, "troupe binary to measure (default: this one)")
 	set.Lookup("troupe").DefValue = "" // keeps the path out of generated documentation
-	set.StringSliceVar(&f.arguments, "troupe-arg", nil, "additional arguments for troupe serve")
+	set.StringSliceVar(&f.arguments, "troupe-arg", nil, "additional arguments for troupe serve, such as --set=KEY=VALUE; not for --baseline")
 	set.StringVar(&f.only, "only", "", "measure only one server: zookeeper or troupe")
 	set.StringVar(&f.zooKeeper, "zookeeper", "", "directory with the jars of a ZooKeeper release and its dependencies (default: Debian's)")
 	set.BoolVar(&f.noInstall, "no-install", false, "do not install ZooKeeper if it is missing")
@@ -250,6 +254,7 @@ func (f *compareFlags) compare(ctx context.Context) ([]*compare.Comparison, erro
 	if f.both {
 		alone, several := f.cfg, f.cfg
 		alone.Ensemble = 0
+		alone.RoundTrip = 0
 		several.Ensemble, several.FillKeys = max(bothEnsemble, f.cfg.Ensemble), min(ensembleFill, f.cfg.FillKeys)
 		several.Warmup = max(ensembleWarmup, f.cfg.Warmup)
 		runs = []compare.Config{alone, several}

@@ -110,6 +110,8 @@ func TestKilledCommandLeavesNoData(t *testing.T) {
 func TestSelectedRowsIncludeWhatTheyRequire(t *testing.T) {
 	for pattern, want := range map[string][]string{
 		"^get w32":         {"echo w32 c8", "get w32 c8"},
+		"^set.* w32 c8$":   {measureSets},
+		"200 kB":           {measureLargeSets},
 		"half load":        {measureMix, measureHalf},
 		"leader, in fdata": {"echo w1 c1, median", measureLeaderInSyncs, measureLeaderSet, measureLoneSet},
 	} {

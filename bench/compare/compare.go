@@ -67,6 +67,8 @@ type Comparison struct {
 	FreezeTiming string `json:"freeze_timing,omitempty"`
 	// TLS is true if all servers used TLS on all ports.
 	TLS bool `json:"tls,omitempty"`
+	// RoundTripMS is the time that was added to the round trip between members. Zero means that the links were not delayed.
+	RoundTripMS float64 `json:"round_trip_ms,omitempty"`
 	// HideGoals omits the project's goals, and the verdict of a run that has passed, from the text and from the HTML report.
 	HideGoals bool `json:"-"`
 }
@@ -113,6 +115,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	}}
 	if c.several() {
 		c.out.Ensemble = cfg.Ensemble
+		c.out.RoundTripMS = float64(cfg.RoundTrip) / float64(time.Millisecond)
 	}
 	if cfg.Rows != "" { // the omitted rows would also have warmed up the servers
 		c.out.Notes = append(c.out.Notes, "only the rows that match "+cfg.Rows+" were measured")
@@ -225,6 +228,9 @@ func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error
 		if err := c.runWorkloads(ctx, servers, round); err != nil {
 			return err
 		}
+		if err := c.largeSets(ctx, servers, round); err != nil {
+			return err
+		}
 		if err := c.neighbors(ctx, servers, round); err != nil {
 			return err
 		}
@@ -314,7 +320,10 @@ func (c *comparer) run(ctx context.Context, cfg load.Config, scenario load.Scena
 
 // layout says how many servers a subject has, and where.
 func (c *comparer) layout() subject.Layout {
-	return subject.Layout{Servers: max(1, c.cfg.Ensemble), Observers: c.cfg.Observers, Dir: c.cfg.Dir, LogDir: c.cfg.LogDir, TLS: c.cfg.TLS}
+	return subject.Layout{
+		Servers: max(1, c.cfg.Ensemble), Observers: c.cfg.Observers, Dir: c.cfg.Dir, LogDir: c.cfg.LogDir, TLS: c.cfg.TLS,
+		RoundTrip: c.cfg.RoundTrip,
+	}
 }
 
 // withServers runs a function with fresh servers on empty folders.

@@ -32,6 +32,8 @@ type Config struct {
 	Ensemble int
 	// Observers is the number of non-voting servers added to the ensemble.
 	Observers int
+	// RoundTrip is added to the round trip between any two members of an ensemble. Unless it is zero, the steps of a session are timed too.
+	RoundTrip time.Duration
 	// Watchers is the number of sessions that watch one key. Kills is the number of times per round that an ensemble's leader is killed.
 	// Zero skips the respective measurement.
 	Watchers, Kills int
@@ -46,7 +48,8 @@ type Config struct {
 	// KillsOnly skips all measurements except the leader kills and freezes, which require an ensemble. The servers are still warmed up.
 	KillsOnly bool
 	// Rows is a regular expression that selects rows by name; "" selects all. A row that the same measurement yields is included too.
-	// The rows of a quiet client during a flood are measured only if the expression contains "neighbor".
+	// The rows of a quiet client during a flood are measured only if the expression contains "neighbor", and the sets of large values
+	// only if it contains "200 kB".
 	Rows string
 	// TLS secures all ports of the subjects and of the bare server. Nil means plaintext.
 	TLS *subject.TLS
@@ -90,6 +93,10 @@ func (c Config) Validate() error {
 		return fmt.Errorf("invalid ensemble size %d: must be 3 to %d, or 0 for standalone", c.Ensemble, subject.EnsembleMax)
 	case c.Observers < 0 || c.Observers > subject.EnsembleMax || c.Observers > 0 && c.Ensemble < 3:
 		return fmt.Errorf("invalid number of observers %d: must be 0 to %d, and observers require an ensemble", c.Observers, subject.EnsembleMax)
+	case c.RoundTrip != 0 && (c.RoundTrip < minRoundTrip || c.RoundTrip > maxRoundTrip):
+		return fmt.Errorf("invalid round trip %v: must be %v to %v, or 0 for no delay", c.RoundTrip, minRoundTrip, maxRoundTrip)
+	case c.RoundTrip != 0 && c.Ensemble < 3:
+		return fmt.Errorf("invalid round trip %v: it delays the links between members, so it requires an ensemble of 3 or more", c.RoundTrip)
 	case c.Watchers < 0 || c.Watchers >= load.SessionsMax:
 		return fmt.Errorf("invalid number of watchers %d: must be 0 to %d", c.Watchers, load.SessionsMax-1)
 	case c.Kills < 0 || c.Kills > 100:

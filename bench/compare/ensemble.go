@@ -56,6 +56,9 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 			return err
 		}
 	}
+	if err := c.distance(ctx, servers, round); err != nil {
+		return err
+	}
 	if used := usage.Take(servers.PIDs()); used.ServerErr == nil && c.selected[measureMemory] { // unknown but on Linux
 		c.add(measureMemory, servers.Subject.Name, round, float64(used.Server.RSSBytes)/(1<<20), nil)
 	}
@@ -66,6 +69,9 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 		return err
 	}
 	if err := c.runWorkloads(ctx, servers, round); err != nil {
+		return err
+	}
+	if err := c.largeSets(ctx, servers, round); err != nil {
 		return err
 	}
 	if err := c.neighbors(ctx, servers, round); err != nil {

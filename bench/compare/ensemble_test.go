@@ -222,6 +222,9 @@ func TestConfigErrorsNameTheRange(t *testing.T) {
 		"duration 1ms: must be at least 100ms": func(c *Config) { c.Measure = time.Millisecond },
 		"require an ensemble":                  func(c *Config) { c.KillsOnly = true },
 		"choose one of the two":                func(c *Config) { c.KillsOnly, c.WorkloadsOnly = true, true },
+		"round trip -1ms: must be 1ms to":      func(c *Config) { c.RoundTrip = -time.Millisecond },
+		"round trip 1s: must be 1ms to 400ms":  func(c *Config) { c.RoundTrip = time.Second },
+		"requires an ensemble of 3 or more":    func(c *Config) { c.RoundTrip = time.Millisecond },
 		"at least one server":                  func(c *Config) { c.Subjects = nil },
 		"idle sessions -1: must be 0 to 10000": func(c *Config) { c.IdleSessions = -1 },
 	} {

@@ -69,13 +69,14 @@ var loadGoals = []struct {
 const maxStartSeconds = 1.3
 
 // Goals returns the goals that were measured. The goals relative to the first subject exist for standalone servers and for three-member
-// ensembles. If a subject is named "Baseline", the last subject must also be at least as good as that one in every row.
+// ensembles without a delay. With a delay, a follower's client has goals in round trips. If a subject is named "Baseline", the last
+// subject must also be at least as good as that one in every row.
 func (c *Comparison) Goals() []Goal {
 	if !c.paired() || c.judged() == baselineSubject {
 		return nil
 	}
-	var goals []Goal
-	if c.Subjects[0] != baselineSubject && (c.Ensemble == 0 || c.Ensemble == 3) {
+	goals := c.distanceGoals()
+	if c.Subjects[0] != baselineSubject && c.RoundTripMS == 0 && (c.Ensemble == 0 || c.Ensemble == 3) {
 		for _, g := range loadGoals {
 			bound := g.one
 			if c.Ensemble > 0 {

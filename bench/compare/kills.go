@@ -115,6 +115,7 @@ func (c *comparer) failLeaders(ctx context.Context, f leaderFailure, servers *su
 	if s.outage, err = failover.Start(s.cfg, max(members, min(killClients*members, s.cfg.Keys.Count))); err != nil {
 		return err
 	}
+	s.outage.SetRoundTrip(c.cfg.RoundTrip)
 	if f.silent {
 		// The default is shorter than syncLimit, so the clients would give up connections that a client library keeps.
 		timeout := s.cfg.SessionTimeout * 2 / 3

@@ -9,9 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
+	"github.com/troupekeeper/troupe/bench/subject"
 )
 
-// The large-value measurements use values close to the default size limit of both subjects.
+// The gets of large values use values close to the default size limit of both subjects.
 
 // largeKeys returns a keyspace with only a few large values, to keep memory usage low.
 func largeKeys() keyspace.Keyspace {
@@ -37,4 +38,26 @@ func (c *comparer) large(ctx context.Context, cfg load.Config, subject string, r
 		}
 	}
 	return nil
+}
+
+// largeSets measures pipelined sets of large values.
+func (c *comparer) largeSets(ctx context.Context, servers *subject.Servers, round int) error {
+	if !c.selected[measureLargeSets] {
+		return nil
+	}
+	m := loadMeasure{name: measureLargeSets, scenario: scenario.Write(), window: 32, sessions: 8, value: rate}
+	var r *load.Result
+	measure := func(cfg load.Config) (err error) {
+		cfg.Keys = keyspace.Keyspace{Root: cfg.Keys.Root + "/large-sets", Count: 16, ValueBytes: 200_000}
+		if err = scenario.Prepare(ctx, cfg); err == nil {
+			r, err = c.tryMeasure(ctx, m, cfg)
+		}
+		return err
+	}
+	what := fmt.Sprintf("round %d, %s, %s", round, servers.Subject.Name, m.name)
+	err := c.again(ctx, what, func() error { return c.underOneLeader(ctx, servers, m.name, measure) })
+	if err == nil {
+		c.keep(m, servers.Subject.Name, round, r)
+	}
+	return err
 }

@@ -35,6 +35,10 @@ const (
 	measureLarge = "get of 1 MB"
 	measureFirst = "200 gets of 1 MB, first answer"
 
+	// Only a pattern that contains largeSetsSize selects this row, because it leaves gigabytes of logs.
+	largeSetsSize    = "200 kB"
+	measureLargeSets = "set of " + largeSetsSize + " w32 c8"
+
 	// Of the disk: with the file's space written before, and without.
 	measureSync        = "fdatasync, median"
 	measureSyncGrowing = "fdatasync of a growing file, median"
@@ -163,10 +167,11 @@ type reportRow struct {
 
 // reportRows lists the rows in the order of the table.
 func reportRows() []reportRow {
-	return []reportRow{
+	return append(distanceRows(atFollower, atLeader), []reportRow{
 		{"get w32 c8", "ops/s", false, "echo w32 c8", ""},
 		{measureWaitingGets, "ops/s", false, "echo w1 c64", ""},
 		{measureSets, "ops/s", false, "", ""},
+		{measureLargeSets, "ops/s", false, "", ""},
 		{measureWaitingSets, "ops/s", false, "", ""},
 		{measureMix, "ops/s", false, "", ""},
 		{measureHalf, "us", true, "", ""},
@@ -196,5 +201,5 @@ func reportRows() []reportRow {
 		{measureStartMemory, "B", true, "", ""},
 		{measureStart, "s", true, "", ""},
 		{measureLongStart, "s", true, "", ""},
-	}
+	}...)
 }

@@ -229,6 +229,10 @@ func (c *Comparison) Lead() []string {
 		lines = append(lines, fmt.Sprintf(
 			"ensembles of %d, all on this machine; CPU and memory are totals; a single client connects to a follower", c.Ensemble))
 	}
+	if c.RoundTripMS > 0 {
+		lines = append(lines, fmt.Sprintf("round trip between members: %g ms, added by relays in the load generator; "+
+			"clients and the column limit have no delay", c.RoundTripMS))
+	}
 	if c.FreezeTiming != "" {
 		lines = append(lines, "leader freezes: "+c.FreezeTiming)
 	}

@@ -32,7 +32,7 @@ func selectRows(pattern string, workloads []*workload.Workload) (selection, erro
 		rows = append(rows, neighborRows(neighbor.Loads...)...)
 	}
 	for _, row := range rows {
-		if matcher.MatchString(row.measure) {
+		if matcher.MatchString(row.measure) && (row.measure != measureLargeSets || strings.Contains(pattern, largeSetsSize)) {
 			s[row.measure], s[row.echo], s[row.bare] = true, true, true
 		}
 	}

@@ -44,7 +44,7 @@ type Outage struct {
 	stop    chan struct{}
 	wait    sync.WaitGroup
 
-	replyTimeout atomic.Int64 // in nanoseconds
+	replyTimeout, roundTrip atomic.Int64 // in nanoseconds
 
 	mu    sync.Mutex
 	mark  time.Time
@@ -112,6 +112,11 @@ func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error)
 
 // SetReplyTimeout sets how long a client waits for each further reply before it gives up its connection. The default is 5 seconds.
 func (o *Outage) SetReplyTimeout(timeout time.Duration) { o.replyTimeout.Store(int64(timeout)) }
+
+// SetRoundTrip specifies the round trip between the servers, which is 0 by default. Clients then allow more time for resuming a session.
+func (o *Outage) SetRoundTrip(roundTrip time.Duration) { o.roundTrip.Store(int64(roundTrip)) }
+
+func (o *Outage) roundTrips(n int64) time.Duration { return time.Duration(n * o.roundTrip.Load()) }
 
 // Mark starts the clock: what happens now may cause an outage.
 func (o *Outage) Mark() { o.MarkExcept(-1) }

@@ -96,7 +96,7 @@ func (w *writer) connect() error {
 		return nil
 	}
 	w.history.interrupt()
-	return w.client.Dial(w.outage.cfg.Servers[w.at], outageDial)
+	return w.client.Dial(w.outage.cfg.Servers[w.at], outageDial+w.outage.roundTrips(4))
 }
 
 // tryNextServer gives up the connection and its pending requests, and selects the next server. After all servers have failed, the writer
@@ -128,6 +128,7 @@ func (w *writer) returnToFirstServer() {
 	}
 	w.client.HangUp()
 	w.at = first
+	w.backoff = int(w.outage.roundTrips(2) / outageBeat) // That server refuses the client until it has the client's last write.
 }
 
 // check reads the key from the first server that replies, and verifies it against the history.

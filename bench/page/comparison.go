@@ -34,6 +34,9 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		if c.TLS {
 			name += " with TLS"
 		}
+		if c.RoundTripMS > 0 {
+			name += fmt.Sprintf(", %g ms round trip", c.RoundTripMS)
+		}
 		tables := c.Tables()
 		bars := barsOf(c, name, tables[0])
 		p.Picture = append(p.Picture, bars)

@@ -4,5 +4,6 @@
 // the process IDs and the current leader.
 //
 // Every subject gets the same configuration file, fresh directories and loopback ports. If a server exits while the caller is waiting
-// for it, the wait fails with an error that names the server's log file.
+// for it, the wait fails with an error that names the server's log file. With [Layout.RoundTrip], each member's file lists relays in
+// place of the other members' ports.
 package subject

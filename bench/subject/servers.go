@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -31,6 +32,8 @@ type Layout struct {
 	Dir, LogDir string
 	// TLS secures all ports. Nil means plaintext.
 	TLS *TLS
+	// RoundTrip is added to the round trip between any two members, by relays in this process. Client connections are not delayed.
+	RoundTrip time.Duration
 }
 
 // Servers are those of one subject, each with a folder of its own.
@@ -40,7 +43,8 @@ type Servers struct {
 	Members      []Member
 	processes    []*Process // nil where one was killed
 	leading      int        // who led when all served last
-	release      func()     // gives the ports back
+	relayed      []Member   // Members with the ports of their relays; nil if the links are not delayed
+	releases     []func()   // give the ports back and stop the relays
 }
 
 // With runs a function with fresh servers on empty folders. If ctx has ended, it kills them afterwards instead of waiting for a
@@ -68,11 +72,16 @@ func Start(ctx context.Context, of Subject, l Layout, home string) (*Servers, er
 	if err != nil {
 		return nil, err
 	}
-	s := &Servers{Subject: of, Home: home, logDir: l.LogDir, Members: newMembers(ports, l.TLS), release: release}
+	s := &Servers{Subject: of, Home: home, logDir: l.LogDir, Members: newMembers(ports, l.TLS), releases: []func(){release}}
 	for i := range l.Observers {
 		s.Members[len(s.Members)-1-i].Observer = true
 	}
 	s.processes = make([]*Process, len(s.Members))
+	if l.RoundTrip > 0 {
+		if err := s.delayLinks(l.RoundTrip); err != nil {
+			return nil, errors.Join(err, s.Stop())
+		}
+	}
 	for i := range s.Members {
 		if err := s.StartMember(i); err != nil {
 			return nil, errors.Join(err, s.Stop())
@@ -109,7 +118,7 @@ func (s *Servers) command(i int) ([]string, error) {
 	if err := os.MkdirAll(s.folder(i), 0o755); err != nil {
 		return nil, fmt.Errorf("create the server's directory: %w", err)
 	}
-	return s.Subject.Command(s.folder(i), s.Members, i)
+	return s.Subject.Command(s.folder(i), s.membersOf(i), i)
 }
 
 // folder is where one server lives.
@@ -234,8 +243,8 @@ func (s *Servers) stop(ctx context.Context) error {
 		}
 	}
 	wait.Wait()
-	if s.release != nil {
-		s.release()
+	for _, release := range slices.Backward(s.releases) {
+		release()
 	}
 	return errors.Join(failed...)
 }

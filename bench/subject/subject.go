@@ -47,7 +47,9 @@ type Member struct {
 }
 
 // address returns the member's client address.
-func (m Member) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(m.ClientPort)) }
+func (m Member) address() string { return loopback(m.ClientPort) }
+
+func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
 // learnerMode returns the mode that the member reports while another member is the leader.
 func (m Member) learnerMode() string {

@@ -154,6 +154,17 @@ func TestComparisonsWithOtherThreadsHaveTheSameLoad(t *testing.T) {
 	}
 }
 
+func TestComparisonsWithOtherRoundTripsDiffer(t *testing.T) {
+	near := comparison("Troupe", 8, 100)
+	far := comparison("Troupe", 8, 100)
+	far.RoundTripMS = 20
+	d := Of(runOf(t, near), runOf(t, far))
+	wantText(t, d, "round trip in ms 0 in A, 20 in B")
+	if !d.Summary.LoadsDiffer {
+		t.Error("the loads count as equal")
+	}
+}
+
 func TestOtherFormats(t *testing.T) {
 	for want, document := range map[string]any{
 		"throughput ops/s 100 100":       map[string]any{"result": result(100), "servers": []any{}},

@@ -22,6 +22,7 @@ func (r *Run) addComparison(c *compare.Comparison) {
 	r.addSubjects(c.Subjects, c.Versions, c.Notes)
 	r.set("compare", "servers", max(1, c.Ensemble))
 	r.set("compare", "TLS", c.TLS)
+	r.set("compare", "round trip in ms", c.RoundTripMS)
 	r.addKillLoad(c)
 	for _, line := range c.Warnings() {
 		r.warnings = append(r.warnings, strings.TrimPrefix(line, "warning: "))
