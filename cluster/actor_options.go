@@ -52,6 +52,11 @@ type Options struct {
 	// LeaderTimeout is the silence after which a quorum replaces its leader. If it is 0, or not below SyncLimit, only SyncLimit applies.
 	LeaderTimeout time.Duration
 
+	// Preferred means that a leader that is not preferred should transfer the leadership to this server.
+	Preferred bool
+	// KeepsLeadership, if not nil, reports whether this server must postpone such a transfer. It must not block.
+	KeepsLeadership func() bool
+
 	CommitLogCount int     // committed transactions kept in memory for learners that come back
 	CommitLogBytes int64   // their maximum size; 0 means 64 MiB, which is also the highest value
 	MaxSnapSyncs   int     // learners that are sent a snapshot at a time; 0: no limit

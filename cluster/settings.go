@@ -21,7 +21,7 @@ func (m *member) machineConfig() peer.Config {
 		HasFiles: m.Files != nil, StandaloneEnabled: m.Actors.Prep.Change.StandaloneEnabled, KeeperEnabled: m.Actors.Keeper.Enabled(),
 		Tick: m.Tick, SyncLimit: m.Tick * time.Duration(m.SyncLimit), HoldClients: m.HoldClients,
 		ObserverDelays: []time.Duration{m.ObserverReconnectDelay, m.ObserverElectionDelay},
-		ObserverLog:    m.ObserverLog, ReadOnlyMode: m.ReadOnlyMode, LeaderRefuses: m.LeaderRefuses,
+		ObserverLog:    m.ObserverLog, ReadOnlyMode: m.ReadOnlyMode, LeaderRefuses: m.LeaderRefuses, Preferred: m.Preferred,
 		DataDir: m.Store.Dir().EpochDir, AwaitedFile: m.Store.FollowingPeerPath(), Random: m.random,
 	}
 	if f := m.Follow; f != nil {
@@ -56,7 +56,7 @@ func (m *member) environment() *zab.Environment {
 	return &zab.Environment{
 		Runtime: m.rt, Self: m.Self, Network: m.Network, Store: m.Store, Status: m.Board, Limits: l,
 		SnapshotFactor: m.SnapshotFactor, ObserverLog: m.ObserverLog, LeaderDial: cmp.Or(m.LeaderDial, leaderDial),
-		DialTimeout: m.ElectionDial, Gate: roleGate{m},
+		DialTimeout: m.ElectionDial, Gate: roleGate{m}, KeepsLeadership: m.KeepsLeadership,
 	}
 }
 

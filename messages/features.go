@@ -23,6 +23,8 @@ const (
 	FeatureSubtreeAccess
 	// FeatureFollowerCommit means that the member has the setting followerCommit, and sends or accepts Offer.
 	FeatureFollowerCommit
+	// FeaturePreferred means that the member's own leader.prefer lists it.
+	FeaturePreferred
 )
 
 // FeatureEntry holds the last known features of a server.

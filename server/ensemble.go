@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -24,6 +25,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/memberlist"
+	"github.com/troupekeeper/troupe/server/internal/prefer"
 )
 
 // quorumPorts are this member's ports for the other servers.
@@ -202,6 +204,7 @@ func (s *Server) startPeer() (err error) {
 		return err
 	}
 	s.peerTimes(&o)
+	s.setPreference(&o)
 	if !e.Distributed() {
 		s.asSoleMember(&o)
 	}
@@ -273,8 +276,18 @@ const transferPoll = 2 * time.Millisecond
 // MoveLeader transfers leadership, while this server has it, to another voter; 0: to the one that is furthest. It returns
 // when this server follows that one. Clients stay connected and no request fails. If this server's disk is too slow to take part, its own
 // clients are disconnected, and MoveLeader returns when a quorum follows the successor. If the next leader is another server than the
-// requested one, it returns an error.
+// requested one, it returns an error. The successor ignores leader.prefer for ten minutes.
 func (s *Server) MoveLeader(ctx context.Context, to messages.ServerID) error {
+	err := s.moveLeader(ctx, to)
+	if err == nil {
+		st := s.board.Status()
+		s.env.HoldLeader(ctx, cmp.Or(to, st.OtherLeader, st.Leader), prefer.AfterMove)
+	}
+	return err
+}
+
+// moveLeader is MoveLeader without an effect on leader.prefer.
+func (s *Server) moveLeader(ctx context.Context, to messages.ServerID) error {
 	move := leaderMove{to: to, epoch: s.board.Status().Epoch}
 	answer := make(chan error, 1) // receives nothing if the term ends for another reason first
 	s.runtime.System.Root.Send(s.role, zab.TransferLeadership{To: to, Done: func(err error) { answer <- err }})
@@ -341,7 +354,7 @@ func (s *Server) transferLeadership() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), max(s.board.Status().TransferLimit, zab.TransferLimit)/2)
 	defer cancel()
-	if err := s.MoveLeader(ctx, 0); err != nil {
+	if err := s.moveLeader(ctx, 0); err != nil {
 		s.log.Info().Str("component", "peer").Msg("failed to transfer leadership before shutdown: " + err.Error())
 	}
 }

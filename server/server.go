@@ -318,7 +318,8 @@ func (s *Server) environment(reg *auth.Registry) *command.Environment {
 		env.SnapshotFree = func() (int64, error) { return s.o.FS.Free(s.config.Data.Dir) }
 	}
 	if s.board != nil {
-		env.MoveLeader, env.TakeOver = s.MoveLeader, s.TakeOver
+		env.MoveLeader = s.moveLeader
+		env.TakeOver = s.TakeOver
 	}
 	if s.restart != nil {
 		env.Restart, env.CheckRestart = s.restart.Ask, s.checkRestart

@@ -62,7 +62,9 @@ type leaderActor struct {
 	draining   bool // this actor stops when its last handler is gone
 	stopping   bool // the handlers are stopped together with this actor
 	acks       serverSummaries
-	packedMsg  any // the message that packed holds
+	nowUs      int64          // when the current message arrived
+	trips      [256]roundTrip // by server id
+	packedMsg  any            // the message that packed holds
 	packed     []byte
 }
 
@@ -95,7 +97,8 @@ func NewLeaderActor(env *Environment, peer *actor.PID, generation int, s LeaderS
 
 // Receive implements actor.Actor.
 func (a *leaderActor) Receive(ctx actor.Context) {
-	now := a.env.now()
+	a.nowUs = a.env.Runtime.Clock.MonoUs()
+	now := a.nowUs / 1000
 	if a.resting {
 		a.endRest(ctx, now)
 	}
@@ -106,6 +109,7 @@ func (a *leaderActor) Receive(ctx actor.Context) {
 		a.measureAck(m)
 		a.core.Ack(m, now)
 	case *messages.Pong:
+		a.trips[m.Server].replied(m.Beat, a.nowUs)
 		a.core.Pong(m, now)
 		a.core.completeConfirmations()
 	case *messages.RemoteCompletions:
@@ -185,6 +189,7 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 	if s.InPlace != nil {
 		a.core.startBehind(s.InPlace.LastZxid())
 	}
+	a.core.preference.backoffs = engine.Shared(a.env.Runtime, func() *preferBackoffs { return &preferBackoffs{} })
 	a.core.health.resignations = a.recentResignations(now).count
 	a.look(now)
 	a.arm(ctx, checkInterval)
@@ -192,6 +197,7 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 
 func (a *leaderActor) look(now int64) {
 	a.tick(now)
+	a.transferIfPreferred(now)
 	if a.core.Active() {
 		*a.env.pace() = a.core.pace
 	}

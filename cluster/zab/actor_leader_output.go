@@ -76,7 +76,11 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			ctx.Send(a.links.Commit, s.Msg)
 		}
 	default:
-		if _, ok := s.Msg.(*LearnerReady); ok {
+		switch m := s.Msg.(type) {
+		case *messages.Ping:
+			a.trips[s.Server].sent(m.Beat, a.nowUs)
+		case *LearnerReady:
+			a.trips[s.Server] = roundTrip{} // earlier heartbeats have waited for the synchronization
 			if a.links == nil {
 				a.waiting = append(a.waiting, s) // no stage could take the learner's requests yet
 				return

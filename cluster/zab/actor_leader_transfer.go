@@ -2,6 +2,7 @@ package zab
 
 import (
 	"errors"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -25,6 +26,22 @@ func (a *leaderActor) transferLeadership(m TransferLeadership, now int64) {
 func (a *leaderActor) answerTransfer(err error) {
 	a.transfer.Answer(err)
 	a.transfer = TransferLeadership{}
+}
+
+// transferIfPreferred lets the core transfer the leadership to a preferred member, and logs the reason and a failure.
+func (a *leaderActor) transferIfPreferred(now int64) {
+	to := a.core.preference.check(now, a.env.KeepsLeadership)
+	if to == 0 {
+		return
+	}
+	a.log.Info().Uint8("to", uint8(to)).Msg("transferring the leadership to a preferred member (leader.prefer)")
+	backoff := time.Duration(a.core.preference.backoffs[to].ms) * time.Millisecond
+	a.transfer = TransferLeadership{Done: func(err error) {
+		if err != nil {
+			a.log.Warn().Err(err).Uint8("to", uint8(to)).Stringer("retry_in", backoff).
+				Msg("failed to transfer the leadership to a preferred member; this server remains the leader")
+		}
+	}}
 }
 
 // drain stops the leader once its handlers have sent everything to their learners.

@@ -29,6 +29,8 @@ type Environment struct {
 	ObserverLog bool
 	// Gate may be nil.
 	Gate Gate
+	// KeepsLeadership, if not nil, reports whether a leader must postpone the transfer to a preferred member. It must not block.
+	KeepsLeadership func() bool
 }
 
 // Gate keeps clients from reading data that is too old.

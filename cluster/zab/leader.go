@@ -78,9 +78,10 @@ type Leader struct {
 	commits stopwatch
 
 	// The planned start and end of the term.
-	arrival  arrival
-	transfer transfer
-	leaving  leaving
+	arrival    arrival
+	transfer   transfer
+	leaving    leaving
+	preference leaderPreference
 
 	// The protocols that run alongside Zab. Each has its own state and methods, and refers to the leader for the learners and the quorum.
 	offers   leaderOffers
@@ -192,6 +193,7 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}
 	}
 	l.roster.leader, l.digests.leader, l.features.leader = l, l, l
+	l.preference = leaderPreference{leader: l, backoffs: &preferBackoffs{}}
 	l.offers = leaderOffers{leader: l, latest: map[messages.ServerID]messages.Zxid{}}
 	l.health = leaderHealth{leader: l, lagged: map[messages.ServerID]bool{}}
 	if id := m.Identity; id != nil {

@@ -127,15 +127,10 @@ func (h *leaderHealth) transferIfFull(now int64) {
 		return
 	}
 	hasSpace := func(s *learnerState) bool { return s.disk.hadSpace && s.disk.spaceAt >= h.filledBy }
-	var successor *learnerState
-	l.each(func(s *learnerState) {
-		if hasSpace(s) && l.maySucceed(s.id) && (successor == nil || s.acked > successor.acked) {
-			successor = s
-		}
-	})
-	if successor == nil || !h.othersMayBeQuorum(hasSpace) {
+	successor := l.bestSuccessor(hasSpace)
+	if successor == 0 || !h.othersMayBeQuorum(hasSpace) {
 		return
 	}
-	_ = l.TransferLeadership(successor.id, now) // one may be in progress already
+	_ = l.TransferLeadership(successor, now) // one may be in progress already
 	h.seeksSuccessor, l.transfer.full = false, l.transfer.to != 0
 }

@@ -43,6 +43,7 @@ type learnerState struct {
 	sync     syncProgress
 	lag      learnerLag
 	disk     learnerDisk
+	fitSince int64 // since when it has been fit to be a preferred leader, in the time of the progress log
 
 	trips     stopwatch // of its heartbeats
 	roundTrip int64     // their average

@@ -23,6 +23,9 @@ func (a *leaderActor) publishStatus() {
 	s.TransferLimit = a.core.transferLimit()
 	for i := range s.Learners {
 		s.Learners[i].HeardUs *= 1000
+		if s.Learners[i].Synced {
+			s.Learners[i].RoundTripUs = a.trips[s.Learners[i].ID].averageUs
+		}
 	}
 	if metrics := a.env.Runtime.Metrics; metrics.LastProposalSize.Load() >= 0 {
 		s.Proposals = Tally{
@@ -30,6 +33,27 @@ func (a *leaderActor) publishStatus() {
 		}
 	}
 	a.env.Status.PutLeader(s)
+}
+
+// roundTrip times the heartbeats of one learner for the status. The core's milliseconds are too coarse for members in one data center.
+type roundTrip struct {
+	watch     stopwatch
+	beat      uint64 // the last one sent
+	averageUs int64  // 0 before the first sample
+}
+
+func (r *roundTrip) sent(beat uint64, nowUs int64) {
+	if beat > r.beat { // the reply to a repeated number may already be on its way
+		r.beat = beat
+		r.watch.start(beat, nowUs)
+	}
+}
+
+func (r *roundTrip) replied(beat uint64, nowUs int64) {
+	if r.averageUs == 0 && r.watch.goal != 0 && beat >= r.watch.goal {
+		r.averageUs = nowUs - r.watch.since
+	}
+	r.watch.reach(beat, nowUs, &r.averageUs)
 }
 
 // serverSummaries caches the metric summary of each server.

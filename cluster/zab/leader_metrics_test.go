@@ -100,3 +100,21 @@ func TestPublishedStatus(t *testing.T) {
 		t.Errorf("the learner was last heard at %d µs, want %d", heard, r.now*1000)
 	}
 }
+
+func TestRoundTripIsMeasuredInMicroseconds(t *testing.T) {
+	var r roundTrip
+	r.sent(5, 1000)
+	r.sent(6, 1100) // the first heartbeat is still being timed
+	r.replied(4, 1200)
+	r.replied(5, 1400)
+	if r.averageUs != 400 {
+		t.Fatalf("the first sample gives %d µs, want 400", r.averageUs)
+	}
+	r.sent(6, 1490) // the same number again, just before the reply to its first copy
+	r.replied(6, 1500)
+	r.sent(7, 2000)
+	r.replied(7, 2800)
+	if r.averageUs != 500 {
+		t.Errorf("the average is %d µs, want 500", r.averageUs)
+	}
+}

@@ -2,6 +2,7 @@ package zab
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -174,6 +175,8 @@ var leaderCommands = commands[leaderScene]{
 		own.serves, own.applied = s.has("applied"), s.zxid("applied", 0)
 		own.full, own.resignations = s.flag("full"), int(s.number("resignations", 0))
 	},
+	// hold [off]: an operator's task keeps the leadership here.
+	"hold":    func(r *leaderScene, s *step) { r.held = !s.flag("off") },
 	"restore": func(r *leaderScene, s *step) { s.refused(r.l.Finish(r.now)) },
 
 	"state":  (*leaderScene).printState,
@@ -202,6 +205,7 @@ func forServers(f func(*leaderScene, *step, messages.ServerID)) func(*leaderScen
 //	  [features=N] [list=(…)]               the leader maintains a list of features
 //	  [moves=Z]                             the leader replicates session moves, and its list ends at Z; 0.0 means that it has restarted
 //	  [applied=Z]                           the pipeline has kept running, and its tree is at Z
+//	  [again]                               the process of the previous term leads again
 //	  [recovered]                           the tree has the mark that the command recovery has defined
 //	  [window=N] [window-bytes=N] [snap-syncs=N] [diff-syncs=N] [last-counter=N] [init-limit=MS]      these override testLimits
 func (r *leaderScene) elect(s *step) {
@@ -228,7 +232,13 @@ func (r *leaderScene) elect(s *step) {
 	limits.SnapSyncs, limits.DiffSyncs = int(s.number("snap-syncs", 0)), int(s.number("diff-syncs", 0))
 	limits.LastCounter, limits.InitLimit = uint32(s.number("last-counter", 0)), s.number("init-limit", limits.InitLimit)
 	current := s.epoch("current", last.Epoch())
+	before := r.term
 	r.term, r.requests = newTermOf(s.t, limits, m, s.epoch("accepted", current), current, last), 0
+	if s.flag("again") {
+		r.now = before.now
+		r.l = NewLeader(1, limits, m, current, current, last, r.now)
+		r.l.preference.backoffs = before.l.preference.backoffs
+	}
 	if s.has("moves") {
 		end := s.zxid("moves", 0)
 		r.l.moves = &MoveList{floor: end, last: end}
@@ -238,8 +248,8 @@ func (r *leaderScene) elect(s *step) {
 	}
 }
 
-// scanMembers reads MEMBERS: voters=(IDS) [observers=(IDS)] [moved=(IDS)] [no-address=(IDS)]. The last two lists add voters with
-// another address, or with none.
+// scanMembers reads MEMBERS: voters=(IDS) [observers=(IDS)] [moved=(IDS)] [no-address=(IDS)] [weightless=(IDS)]. The lists moved and
+// no-address add voters with another address, or with none. The last one names voters that have the weight 0.
 func scanMembers(s *step, version messages.Zxid) messages.Membership {
 	m := membership(version, s.ids("voters")...)
 	for _, id := range s.ids("observers") {
@@ -254,6 +264,16 @@ func scanMembers(s *step, version messages.Zxid) messages.Membership {
 	}
 	for _, id := range s.ids("no-address") {
 		m = m.With(messages.Member{ID: id})
+	}
+	if weightless := s.ids("weightless"); len(weightless) > 0 {
+		m.Groups = []messages.MemberGroup{{ID: 1, Members: m.Voters()}}
+		for _, id := range m.Voters() {
+			weight := messages.MemberWeight{Member: id}
+			if !slices.Contains(weightless, id) {
+				weight.Weight = 1
+			}
+			m.Weights = append(m.Weights, weight)
+		}
 	}
 	return m
 }

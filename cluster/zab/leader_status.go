@@ -71,6 +71,7 @@ type LearnerStatus struct {
 	Acked         messages.Zxid // the last transaction that it has on disk; of an observer: the last that it was sent
 	DiskFull      bool          // it cannot be relied on for a quorum, and Acked may include committed transactions that it has in memory only
 	HeardUs       int64         // when its last message came, monotonic microseconds
+	RoundTripUs   int64         // the recent average of its heartbeats; 0 if it is unknown
 	EstablishedMs int64         // when it connected, milliseconds since 1970
 	Queued        int           // messages that wait to be written
 	QueuedBytes   int64

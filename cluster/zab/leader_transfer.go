@@ -9,8 +9,8 @@ import (
 )
 
 // A leadership transfer is a planned change of leader that disconnects no client. The leader starts one when an operator requests it, when
-// it shuts down, when its disk is full, when its disk or tree stalls, when its epoch runs out of zxids, when a learner handler panics, or
-// when a reconfiguration removes it, demotes it or changes its address.
+// it shuts down, when its disk is full, when its disk or tree stalls, when its epoch runs out of zxids, when a learner handler panics, when
+// a reconfiguration removes it, demotes it or changes its address, or when another member is preferred (leader_preference.go).
 //
 //  1. The leader pauses the prep stage until every request that has passed that stage is committed and answered. It then announces the
 //     successor to all learners.
@@ -159,7 +159,7 @@ func (l *Leader) TransferLeadership(to messages.ServerID, now int64) error {
 	case l.transfer.to != 0:
 		return fmt.Errorf("a leadership transfer to server %d is already in progress", l.transfer.to)
 	case to == 0:
-		if to = l.bestSuccessor(); to == 0 {
+		if to = l.bestSuccessor(anyLearner); to == 0 {
 			return fmt.Errorf("no other voting member is in sync")
 		}
 	case to != l.self && !l.maySucceed(to):
@@ -192,10 +192,17 @@ func (l *Leader) maySucceed(id messages.ServerID) bool {
 	return true
 }
 
-// bestSuccessor returns the eligible voter with the highest acknowledged zxid, or 0 if there is none.
-func (l *Leader) bestSuccessor() (best messages.ServerID) {
+// bestSuccessor chooses among the eligible voters that have a property: a preferred one if possible, and then the one with the highest
+// acknowledged zxid. It returns 0 if there is none.
+func (l *Leader) bestSuccessor(has func(*learnerState) bool) (best messages.ServerID) {
+	better := func(s, other *learnerState) bool {
+		if favored := l.preference.favors(s); favored != l.preference.favors(other) {
+			return favored
+		}
+		return s.acked > other.acked
+	}
 	l.each(func(s *learnerState) {
-		if l.maySucceed(s.id) && (best == 0 || s.acked > l.learners[best].acked) {
+		if l.maySucceed(s.id) && has(s) && (best == 0 || better(s, l.learners[best])) {
 			best = s.id
 		}
 	})

@@ -11,6 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/internal/prefer"
 )
 
 // keeperFlagNames lists the feature flags in the order of their numbers.
@@ -100,8 +102,12 @@ func createSnapshot(ctx context.Context, a *Server) (string, error) {
 
 // requestLeadership returns when this server is the leader.
 func requestLeadership(ctx context.Context, a *Server) (text string, err error) {
-	if s, member := a.env.Ensemble(); member && s.State != messages.Leading {
+	s, member := a.env.Ensemble()
+	if member && s.State != messages.Leading {
 		_, err = a.prober.MoveLeader(ctx, s.ID)
+	}
+	if err == nil {
+		a.env.HoldLeader(ctx, s.ID, prefer.AfterMove)
 	}
 	return "Sent leadership request to leader.", err
 }
@@ -111,7 +117,10 @@ func yieldLeadership(ctx context.Context, a *Server) (text string, err error) {
 	if s, member := a.env.Ensemble(); !member {
 		err = errors.New("this server is standalone: there is no other server to transfer leadership to")
 	} else if s.State == messages.Leading {
-		err = a.env.MoveLeader(ctx, 0)
+		var moved probes.Move
+		if moved, err = (probes.Move{From: s.ID}).Request(ctx, a.env.Members); err == nil {
+			a.env.HoldLeader(ctx, moved.To, prefer.AfterMove)
+		}
 	}
 	return "Sent yield leadership request to leader.", err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/prefer"
 )
 
 // probeRoutes returns the routes of the probes. Like /healthz, they are open to everyone, except for the routes that change state or
@@ -106,7 +107,9 @@ func (a *Server) memberOf(query url.Values) (messages.ServerID, error) {
 }
 
 func (a *Server) restartPlanRoute(w http.ResponseWriter, r *http.Request) {
-	a.writeJSON(w, http.StatusOK, a.prober.Plan(r.Context()))
+	plan := a.prober.Plan(r.Context())
+	a.env.HoldLeader(r.Context(), plan.Leader, prefer.AfterPlan)
+	a.writeJSON(w, http.StatusOK, plan)
 }
 
 // restartRoute restarts this server, or ?member=N. With ?force=true it restarts even if that interrupts writes.
@@ -142,6 +145,9 @@ func (a *Server) moveLeaderRoute(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		failText(w, http.StatusConflict, err)
 		return
+	}
+	if r.URL.Query().Get("to") != "0" { // every release of troupe roll sends this to free the leader for its restart
+		a.env.HoldLeader(r.Context(), moved.To, prefer.AfterMove)
 	}
 	a.writeJSON(w, http.StatusOK, moved)
 }

@@ -264,3 +264,16 @@ func TestAutocreateByVariable(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderPrefer(t *testing.T) {
+	const standalone = "dataDir=/data\nclientPort=2181\nleader.prefer="
+	c, warnings, err := loadText(standalone+"1, zk-2.example.,[fd00::1],fd00::2,10.0.0.1", nil, nil, nil)
+	if err != nil || len(c.Ensemble.LeaderPrefer) != 5 || len(warnings) != 1 || !strings.Contains(warnings[0].Text, "standalone") {
+		t.Errorf("valid entries on a standalone server: %v, %v", warnings, err)
+	}
+	for _, value := range []string{"0", "256", "-1", "1 2", "1;2", "zk1:2888", "[fd00::1]:2888", "zk*", "."} {
+		if _, _, err := loadText(standalone+value, nil, nil, nil); err == nil || !strings.Contains(err.Error(), "invalid entry") {
+			t.Errorf("%s: got %v", value, err)
+		}
+	}
+}

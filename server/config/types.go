@@ -205,6 +205,7 @@ type Ensemble struct {
 	LeaderServes           bool          // the leader accepts clients
 	HoldClients            time.Duration // how long clients stay connected at most while there is no leader
 	LeaderTimeout          time.Duration // the silence after which a quorum replaces its leader; 0: syncLimit
+	LeaderPrefer           []string      // the ids and host names of the members that should lead
 	FollowerCommit         bool          // a follower that is a quorum together with the leader commits by itself
 	ListenOnAllIPs         bool          // quorum and election ports on all interfaces
 	ObserverMasterPort     int           // followers serve observers here; 0: off

@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"math"
 	"net"
+	"net/netip"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -223,6 +225,7 @@ func (l *loader) validate() {
 	l.validateClientTLS()
 	l.validateImport()
 	l.validateEnsemble()
+	l.validateLeaderPrefer()
 	l.validateAdminTLS()
 	l.validateJavaTLS()
 	l.validateBackup()
@@ -333,6 +336,25 @@ func (l *loader) validateEnsemble() {
 			return
 		}
 		l.warnings = append(l.warnings, Warning{Source: myidPath, Text: text + "; it must be added by a reconfiguration"})
+	}
+}
+
+// hostName matches a DNS name.
+var hostName = regexp.MustCompile(`^[\w-]+(\.[\w-]+)*\.?$`)
+
+// validateLeaderPrefer checks only the form of the entries, because the membership may change. The status notes those that match no voter.
+func (l *loader) validateLeaderPrefer() {
+	c := l.cfg
+	for _, entry := range c.Ensemble.LeaderPrefer {
+		_, errIP := netip.ParseAddr(strings.Trim(entry, "[]"))
+		id, errID := strconv.Atoi(entry)
+		if (errIP != nil && !hostName.MatchString(entry)) || (errID == nil && (id < 1 || id > messages.MaxServerID)) {
+			l.fail("leader.prefer", fmt.Sprintf("invalid entry %q: expected server ids from 1 to %d, or hosts without a port, separated by commas",
+				entry, messages.MaxServerID))
+		}
+	}
+	if len(c.Ensemble.LeaderPrefer) > 0 && !c.Ensemble.Distributed() && !c.Pending() {
+		l.warnIf("leader.prefer", func(string) string { return "has no effect, because this server runs standalone" })
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/internal/prefer"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -95,6 +96,7 @@ func (s *Service) transferLeadership(r *Request) (any, error) {
 		return nil, &problem{http.StatusConflict, fmt.Errorf("server %d: %s. Check which server is the leader before you try again",
 			move.From, members.Problem(err, transferTimeout))}
 	}
+	s.env.HoldLeader(ctx, done.To, prefer.AfterMove)
 	s.overviews.mu.Lock()
 	defer s.overviews.mu.Unlock()
 	s.overviews.last = nil // it names the former leader

@@ -76,6 +76,9 @@ type Service struct {
 // Started returns how many restores this server has proposed as the leader. Each of them ends with an election.
 func (s *Service) Started() int64 { return s.started.Load() }
 
+// Busy reports whether this server is performing a restore or a dry run, which a change of leader would abort.
+func (s *Service) Busy() bool { return s.current.Load() != nil || len(s.turn) > 0 }
+
 // New creates a server's Service and registers its handlers for calls from other members.
 func New(o Options) *Service {
 	s := &Service{o: o, turn: make(chan struct{}, 1)}

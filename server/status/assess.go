@@ -156,6 +156,7 @@ func (a *assessment) ensemble() {
 		a.checkMember(&a.Members[i])
 	}
 	a.unlistedLearners()
+	a.preferences()
 	a.names()
 	a.releases()
 	a.keeperFlags()

@@ -48,6 +48,7 @@ func (a *assessment) member(id messages.ServerID) Member {
 		m.LagZxids, m.LagSeconds, m.AwaySeconds = new(int64), new(int64), new(int64)
 	} else if known {
 		m.LagZxids, m.LagSeconds, m.AwaySeconds = &l.LagZxids, &l.LagSeconds, &l.AwaySeconds
+		m.RoundTripMs = l.RoundTripMs
 	} else if m.State == Away {
 		m.AwaySeconds = &a.leader.StateSeconds
 	}

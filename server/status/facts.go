@@ -81,6 +81,8 @@ type Facts struct {
 	AwaitsBootstrap  bool                    `json:"awaits_bootstrap"`  // it has bootstrapExpect and has never had a leader
 	ReconfigDisabled bool                    `json:"reconfig_disabled"` // it has reconfigEnabled=false, so it refuses membership changes
 
+	LeaderPrefer []string `json:"leader_prefer,omitempty"` // the entries of its leader.prefer
+
 	Following *Following `json:"following"`        // null unless it follows a ZooKeeper ensemble before a takeover
 	Keeper    *Keeper    `json:"keeper,omitempty"` // absent unless it has keeper.compatible=true
 
@@ -173,6 +175,8 @@ type Learner struct {
 	DiskFull    bool              `json:"disk_full"`    // it logs no transactions because its disk is full
 	// Address is the host:port from which it is connected. It is empty if the leader runs an earlier release.
 	Address string `json:"address,omitempty"`
+	// RoundTripMs is the recent average time from the leader's heartbeat to the reply. It is absent until that has been measured.
+	RoundTripMs float64 `json:"round_trip_ms,omitempty"`
 }
 
 // Load is the recent client load on one server.

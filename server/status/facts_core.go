@@ -34,6 +34,7 @@ func CoreFacts(env *command.Environment) *Facts {
 		f.history.SetCandidacy(s.Candidacy, !f.Abstains || (env.Store != nil && env.Store.MayVote()))
 	}
 	f.LeaseLapsed = s.LeaseLapsed
+	f.LeaderPrefer = env.Config.Ensemble.LeaderPrefer
 	if s.FalseAlarms > 0 {
 		f.FalseAlarms = &FalseAlarms{
 			Count: s.FalseAlarms, LastSeconds: (now - s.LastFalseAlarmUs) / 1e6, TimeoutMs: s.LeaderTimeout.Milliseconds(),

@@ -18,7 +18,7 @@ const (
 )
 
 // revision is the value of Report.Revision. Increment it in each release that adds kinds of findings.
-const revision = 4
+const revision = 5
 
 // Report is the health status of an ensemble or a standalone server.
 type Report struct {
@@ -86,4 +86,6 @@ type Member struct {
 	// time since the leader lost contact with it or, if they never had contact, since the election
 	AwaySeconds *int64 `json:"away_seconds"`
 	Facts       *Facts `json:"facts"` // null if it did not respond
+
+	RoundTripMs float64 `json:"round_trip_ms,omitempty"` // see Learner.RoundTripMs; absent for the leader
 }

@@ -67,6 +67,7 @@ func (t *trail) all(now int64, last messages.Zxid, connected []zab.LearnerStatus
 		one.Connected = slices.ContainsFunc(connected, func(c zab.LearnerStatus) bool { return c.ID == id })
 		if one.Connected {
 			one.Synced = l.Synced
+			one.RoundTripMs = float64(l.RoundTripUs) / 1000
 		} else {
 			one.AwaySeconds = (now - l.us) / 1e6
 		}

@@ -18,6 +18,9 @@ func (id *identity) features() messages.MemberFeatures {
 	if id.m.config.KeeperEnabled {
 		own |= messages.FeatureKeeperEnabled
 	}
+	if id.m.config.Preferred {
+		own |= messages.FeaturePreferred
+	}
 	if id.m.config.FollowerCommit {
 		own |= messages.FeatureFollowerCommit
 	}

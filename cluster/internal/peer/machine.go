@@ -27,6 +27,7 @@ type Config struct {
 	KeeperEnabled     bool // keeper.compatible
 	TLSPort           bool // secureClientPort is set
 	FollowerCommit    bool
+	Preferred         bool // leader.prefer lists this server
 
 	Tick           time.Duration
 	SyncLimit      time.Duration

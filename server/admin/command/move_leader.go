@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/errcode"
+	"github.com/troupekeeper/troupe/server/internal/prefer"
 )
 
 // moveLeaderCommand lets another server lead before work on this one: the ensemble goes on after a moment,
@@ -51,6 +52,7 @@ func runMoveLeader(env *Environment, a url.Values) (commandResult, error) {
 	case s.State != messages.Leading:
 		return nil, errcode.NotLeader.Mark(fmt.Errorf("this server is not the leader; send the request to the leader, server %d", s.Leader))
 	case to == s.ID:
+		env.HoldLeader(context.Background(), to, prefer.AfterMove)
 		return moveLeaderResult{From: s.ID, To: to}, nil
 	case env.MoveLeader == nil:
 		return nil, errNoMove
@@ -60,5 +62,15 @@ func runMoveLeader(env *Environment, a url.Values) (commandResult, error) {
 	if err := env.MoveLeader(ctx, to); err != nil {
 		return nil, fmt.Errorf("failed to transfer leadership to server %d: %w", to, err)
 	}
+	env.HoldLeader(ctx, to, prefer.AfterMove)
 	return moveLeaderResult{From: s.ID, To: to}, nil
+}
+
+// HoldLeader keeps a leader from transferring the leadership to a member in leader.prefer for the given time. It logs a failure.
+func (env *Environment) HoldLeader(ctx context.Context, leader messages.ServerID, d time.Duration) {
+	s, _ := env.Ensemble()
+	if err := prefer.Request(ctx, env.Members, s.Features, leader, d); err != nil {
+		env.Runtime.Log.Warn().Err(err).Uint8("leader", uint8(leader)).
+			Msg("failed to suspend leader.prefer on the leader, so it may transfer the leadership to a preferred member")
+	}
 }

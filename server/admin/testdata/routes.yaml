@@ -61,12 +61,12 @@
 
 - title: Members and leadership
   routes:
-    GET /restart: {help: "The plan of a [rolling restart](upgrading.md#rolling-upgrades-and-restarts): the leader, and the state and release of each member."}
+    GET /restart: {help: "The plan of a [rolling restart](upgrading.md#rolling-upgrades-and-restarts): the leader, and the state and release of each member. Suspends `leader.prefer` for a minute."}
     POST /restart:
       help: Restarts a member if it is safe to stop.
       parameters: {member: "its id, by default this server", force: restart even if that interrupts writes}
     POST /move-leader:
-      help: Transfers leadership. A failure has the status 409.
+      help: Transfers leadership, and suspends `leader.prefer` for ten minutes unless `to` is 0. A failure has the status 409.
       parameters: {to: "the successor's id, by default the most up-to-date voter"}
     POST /leave:
       help: Removes a [member](membership.md). A request without parameters and body removes the server that receives it.

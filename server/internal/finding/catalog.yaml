@@ -193,6 +193,12 @@
         - code: settings_differ
           secret: true
           next: troupe help deployment
+    - meaning: "*Note.* An entry of `leader.prefer` matches no voter that can lead."
+      fix: Correct or remove it.
+      kinds:
+        - code: prefer_unmatched
+          text: an entry of leader.prefer matches no voter
+          next: troupe serve --help-config leader.prefer
     - meaning: "*Note.* A member runs another version, which may lack a feature."
       fix: Finish the [upgrade](upgrading.md).
       kinds:

@@ -1,0 +1,77 @@
+package prefer
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// A hold keeps a server from transferring the leadership to a preferred member. It belongs to the process, so it outlasts a new epoch.
+// The messages of a transfer cannot carry it, so the member that has received the operator's request calls the successor afterward. There
+// is a minute for that call, because no follower has been in sync for longer than the successor's term.
+const (
+	// AfterMove is the hold after an operator has chosen the leader.
+	AfterMove = 10 * time.Minute
+	// AfterPlan is the hold after a request for the plan of a rolling restart, which troupe roll repeats until it has finished.
+	AfterPlan = time.Minute
+
+	callHold    = "leader.hold" // takes a time.Duration
+	callTimeout = 5 * time.Second
+)
+
+// Hold is the hold of one server. It is safe for concurrent use.
+type Hold struct {
+	clock   engine.Clock
+	mu      sync.Mutex
+	untilUs int64
+}
+
+// NewHold creates a server's Hold and registers its handler for calls from other members.
+func NewHold(calls *members.Calls, rt *engine.Runtime) *Hold {
+	h := &Hold{clock: rt.Clock}
+	jsoncall.Handle(calls, callHold, func(_ context.Context, d time.Duration) (struct{}, error) {
+		if d > AfterPlan {
+			rt.Log.Info().Str("component", "leader").Stringer("duration", d).
+				Msg("an operator has chosen this server as the leader, so leader.prefer is suspended")
+		}
+		h.extend(d)
+		return struct{}{}, nil
+	})
+	return h
+}
+
+func (h *Hold) extend(d time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.untilUs = max(h.untilUs, h.clock.MonoUs()+d.Microseconds())
+}
+
+// Active reports whether the hold is in force.
+func (h *Hold) Active() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.clock.MonoUs() < h.untilUs
+}
+
+// Request asks the leader for a hold. It makes no call unless another member is preferred and the leader is not, according to features.
+// The call continues if ctx is canceled, because a transfer has then already happened.
+func Request(ctx context.Context, calls *members.Calls, features []messages.FeatureEntry, leader messages.ServerID, d time.Duration) error {
+	preferred := func(e messages.FeatureEntry) bool { return e.Features&messages.FeaturePreferred != 0 }
+	if leader == 0 || !slices.ContainsFunc(features, preferred) ||
+		slices.ContainsFunc(features, func(e messages.FeatureEntry) bool { return e.Server == leader && preferred(e) }) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+	defer cancel()
+	if _, err := members.Ask[struct{}](ctx, calls, leader, callHold, d); !errors.Is(err, members.ErrEarlierRelease) {
+		return err
+	}
+	return nil // an earlier release ignores leader.prefer
+}

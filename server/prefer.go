@@ -1,0 +1,23 @@
+package server
+
+import (
+	"os"
+	"slices"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/prefer"
+)
+
+// setPreference applies leader.prefer. A server without the key still needs a hold, because another member may be preferred.
+func (s *Server) setPreference(o *cluster.Options) {
+	own, _ := o.Membership.Member(o.Self.ID) // a server that waits to be added has only its id
+	own.ID = o.Self.ID
+	if i := slices.IndexFunc(o.Moved, func(m messages.Member) bool { return m.ID == own.ID }); i >= 0 {
+		own = o.Moved[i]
+	}
+	machine, _ := os.Hostname() // empty on failure
+	o.Preferred = slices.ContainsFunc(s.config.Ensemble.LeaderPrefer, func(entry string) bool { return prefer.Matches(entry, own, machine) })
+	hold := prefer.NewHold(s.members, s.runtime)
+	o.KeepsLeadership = func() bool { return hold.Active() || s.env.Restores.Busy() }
+}
