@@ -106,6 +106,9 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	if err := errors.Join(err, errReplaced, i.check(extend), i.settings.checkZooKeeper(hosts)); err != nil {
 		return operate.UsageError{Err: err}
 	}
+	if err := i.settings.checkPreferred(hosts); err != nil {
+		return operate.UsageError{Err: err}
+	}
 	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
 	defer release()
 	switch {
@@ -212,6 +215,11 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	}
 	if old.expected() == 1 && len(c.added) > 0 {
 		b.warn("a host with bootstrapExpect=1 would bootstrap a second, empty ensemble if it lost its disk, until it has its new zoo.cfg")
+	}
+	for _, entry := range old.LeaderPrefer {
+		if h, _ := parseHost(entry); indexOf(c.removed, h) >= 0 {
+			b.warn("%s was a preferred leader: update leader.prefer in each zoo.cfg, and run troupe roll", strings.ToLower(entry))
+		}
 	}
 	if n := s.voters(); n%2 == 0 && n != old.voters() {
 		b.warn("%d voters tolerate no more failures than %d: use three or five", n, n-1)

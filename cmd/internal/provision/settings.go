@@ -55,6 +55,9 @@ type settings struct {
 	NoBackups        bool   `json:"no_backups"`
 	BackupDir        string `json:"backup_dir"`
 
+	LeaderPrefer   []string `json:"leader_prefer,omitempty"`
+	FollowerCommit bool     `json:"follower_commit,omitempty"`
+
 	FollowZooKeeper []string `json:"follow_zookeeper,omitempty"` // empty once the migration is finished
 
 	RecordsIssued bool `json:"records_issued,omitempty"` // issuedFile has existed from the start; release 0.2 does not write it
@@ -89,6 +92,8 @@ func (s *settings) flags() *pflag.FlagSet {
 	set.BoolVar(&s.NoBackups, "no-backups", false, "do not schedule backups")
 	set.StringVar(&s.BackupDir, "backup-dir", "./backups", "`directory` for scheduled backups, ideally on a share, or s3://BUCKET/PREFIX")
 	set.StringSliceVar(&s.FollowZooKeeper, "follow-zookeeper", nil, "migrate from the ZooKeeper servers at these quorum `addresses`")
+	set.StringSliceVar(&s.LeaderPrefer, "leader-prefer", nil, "the `hosts` that should lead, such as all but a distant tie-breaker")
+	set.BoolVar(&s.FollowerCommit, "follower-commit", false, "set followerCommit, which saves a round trip between three distant members")
 	for _, p := range s.ports() {
 		set.IntVar(p.value, p.name, p.fallback, p.usage)
 	}
@@ -117,6 +122,16 @@ func (s *settings) check() error {
 	if dir == "" || dir != strings.TrimSpace(dir) || strings.ContainsFunc(dir, unusual) ||
 		!bucket.IsURL(dir) && (strings.Contains(dir, "://") || !path.IsAbs(dir) && !filepath.IsLocal(dir)) {
 		return fmt.Errorf("invalid --backup-dir %q: expected a directory on the members or an s3:// URL, in ASCII and without backslashes", dir)
+	}
+	return nil
+}
+
+// checkPreferred verifies that --leader-prefer names only hosts of the ensemble.
+func (s *settings) checkPreferred(hosts []host) error {
+	for _, entry := range s.LeaderPrefer {
+		if h, _ := parseHost(entry); indexOf(hosts, h) < 0 {
+			return fmt.Errorf("invalid --leader-prefer %q: expected one of the HOST arguments", entry)
+		}
 	}
 	return nil
 }

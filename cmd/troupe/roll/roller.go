@@ -45,7 +45,8 @@ type roller struct {
 	out      io.Writer
 	waits    io.Writer // receives the reasons for long waits
 
-	ignoreStages bool // continue although a stage is down
+	ignoreStages bool          // continue although a stage is down
+	hookInterval time.Duration // time between polls while the hook runs; 0 means reportInterval
 }
 
 // restarted describes a member that has restarted and is back in sync.
@@ -230,10 +231,24 @@ func (r *roller) startRestart(ctx context.Context, m probes.Planned) error {
 	cmd := exec.Command("/bin/sh", "-c", r.hook)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("MEMBER_ID=%d", m.ID), "MEMBER_HOST="+host, "MEMBER_CLIENT="+m.Client)
 	cmd.Stdout, cmd.Stderr = screen.Raw(r.out), screen.Raw(r.out)
-	if err := cmd.Run(); err != nil {
+	if err := r.runHook(ctx, cmd); err != nil {
 		return fmt.Errorf("--hook failed for server %d: %w", m.ID, err)
 	}
 	return nil
+}
+
+// runHook keeps requesting the plan while the hook runs, because leader.prefer is suspended only for a minute after each such request.
+func (r *roller) runHook(ctx context.Context, cmd *exec.Cmd) error {
+	done := make(chan error, 1)
+	go func() { done <- cmd.Run() }()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(cmp.Or(r.hookInterval, reportInterval)):
+			_, _ = r.ensemble.plan(ctx) // the next step reports a lasting failure
+		}
+	}
 }
 
 // awaitRestart waits until a member has restarted, as a new process or by re-executing, and is in sync.

@@ -201,3 +201,15 @@ func TestRestoreLeader(t *testing.T) {
 		}
 	}
 }
+
+// leader.prefer is suspended only while the plan is being requested, so a slow hook must not interrupt the requests.
+func TestRollRequestsThePlanWhileTheHookRuns(t *testing.T) {
+	f := newFake(3)
+	file := filepath.Join(t.TempDir(), "requested")
+	f.beforePlan = func() { _ = os.WriteFile(file, nil, 0o600) }
+	hook := fmt.Sprintf("for i in $(seq 3000); do test -e '%s' && exit; sleep 0.01; done; exit 1", file)
+	r := &roller{ensemble: f, hook: hook, hookInterval: time.Millisecond, out: &bytes.Buffer{}}
+	if err := r.startRestart(t.Context(), f.now.Members[0]); err != nil {
+		t.Error(err)
+	}
+}

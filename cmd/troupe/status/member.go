@@ -114,6 +114,9 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		add("quorum address", "%s", orDash(strings.Join(m.Addresses, ", ")))
 	}
 	add("behind", "%s", behind(r, *m))
+	if m.RoundTripMs > 0 {
+		add("round trip", "%s to the leader", millis(m.RoundTripMs))
+	}
 	f := m.Facts
 	if f == nil {
 		return rows

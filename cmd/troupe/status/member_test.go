@@ -19,3 +19,11 @@ func TestLeaveIsAdvisedOnlyIfItIsAllowed(t *testing.T) {
 		}
 	}
 }
+
+func TestRoundTripsAreShown(t *testing.T) {
+	r := &status.Report{Members: []status.Member{{ID: 1}, {ID: 2, RoundTripMs: 0.34}, {ID: 3, RoundTripMs: 200.2}}}
+	const want = "round trip to the leader: 0.3 ms from server 2 · 200 ms from server 3"
+	if got := metricLines(r)[0]; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

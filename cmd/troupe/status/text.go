@@ -121,6 +121,15 @@ func metricLines(r *status.Report) []string {
 	if r.EnsembleID != "" {
 		lines = append(lines, "ensemble id: "+r.EnsembleID)
 	}
+	var trips []string
+	for _, m := range r.Members {
+		if m.RoundTripMs > 0 {
+			trips = append(trips, fmt.Sprintf("%s from server %d", millis(m.RoundTripMs), m.ID))
+		}
+	}
+	if len(trips) > 0 {
+		lines = append(lines, "round trip to the leader: "+strings.Join(trips, " · "))
+	}
 	lines = append(lines, strings.Join(load, " · "), "disk: "+disk(r))
 	switch at := r.Backup.LastGood; {
 	case at != nil:

@@ -26,6 +26,7 @@ func TestRefusedValues(t *testing.T) {
 	for values, message := range map[string]string{
 		"auth.enabled=true":                   "enabled",
 		"tls.client.auth=required":            "auth",
+		"leaderPrefer={1,2}":                  "leaderPrefer",
 		"replicaCount=0":                      "replicaCount",
 		"existingConfigmap=mine":              "existingConfigmap is not supported",
 		"command={/my/start.sh}":              "command is not supported",
@@ -61,6 +62,18 @@ func TestRenderingIsRepeatable(t *testing.T) {
 	args := []string{"template", chart, "--set", "auth.quorum.existingSecret=quorum,auth.internal.existingSecret=internal"}
 	if first := mustRun(t, "helm", args...); first != mustRun(t, "helm", args...) || strings.Contains(first, "kind: Secret") {
 		t.Errorf("the manifests contain generated values:\n%s", first)
+	}
+}
+
+func TestValuesForZones(t *testing.T) {
+	need(t, "helm")
+	out := mustRun(t, "helm", "template", chart, "--set", "leaderPrefer={zk-0,zk-1},followerCommit=true")
+	if !strings.Contains(out, "leader.prefer=zk-0,zk-1\n") || !strings.Contains(out, "followerCommit=true\n") {
+		t.Errorf("the manifests lack the keys:\n%s", out)
+	}
+	out = mustRun(t, "helm", "template", chart, "--set", "leaderPrefer=null,followerCommit=null")
+	if strings.Contains(out, "leader.prefer") || strings.Contains(out, "followerCommit") {
+		t.Errorf("the manifests have the keys without the values:\n%s", out)
 	}
 }
 

@@ -217,7 +217,7 @@ func (a admin) leaderFromStatus(ctx context.Context) (leaderAnswer, error) {
 func moveLeaderCommand() *Command {
 	return &Command{
 		Name: "move-leader", Usage: "id",
-		About:   "transfers leadership to another server",
+		About:   "transfers leadership to another server, and suspends leader.prefer for ten minutes",
 		Example: "move-leader 2",
 		Least:   1, Most: 1, Local: true, Run: runMoveLeader,
 	}

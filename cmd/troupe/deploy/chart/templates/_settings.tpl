@@ -151,6 +151,12 @@ clientPort={{ .Values.containerPorts.client }}
 admin.serverAddress=0.0.0.0
 admin.serverPort={{ .Values.containerPorts.adminServer }}
 superUser.chart=troupe-admin
+{{- with .Values.leaderPrefer }}
+leader.prefer={{ join "," . }}
+{{- end }}
+{{- if .Values.followerCommit }}
+followerCommit=true
+{{- end }}
 {{- with .Values.dataLogDir }}
 dataLogDir={{ . }}
 {{- end }}
