@@ -114,7 +114,7 @@ func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
 	awaitPlanned(t, e.Leader(), func(p probes.Planned) bool { return p.Stages == probes.StagesDown })
 	awaitPlanned(t, follower, func(p probes.Planned) bool { return p.Stages == probes.StagesUntried })
 
-	makeLeader(t, e, follower)
+	e.MakeLeader(follower)
 	servertest.Eventually(t, "the status reports the former leader's stage", func() bool {
 		return strings.Contains(follower.HTTP("GET", "/status", "").Body, "could not start in an earlier role")
 	})
@@ -159,7 +159,7 @@ func TestACodecIsRecordedWhenAllVotersHaveIt(t *testing.T) {
 		e.AwaitServing()
 	}
 	widen(first)
-	makeLeader(t, e, first)
+	e.MakeLeader(first)
 	e.AwaitServing()
 	awaitLacking(t, first)
 	c := first.Connect()
@@ -235,7 +235,7 @@ func TestAStartWithARetiredCodecRecordsItAgain(t *testing.T) {
 	ctx, first, second := t.Context(), e.Leader(), e.Follower()
 	retire := func(to *servertest.Member) int {
 		t.Helper()
-		makeLeader(t, e, to)
+		e.MakeLeader(to)
 		e.AwaitServing()
 		if _, err := to.Connect().Create(ctx, "/n", nil, client.PersistentSequential); err != nil { // follows the leader's first writes
 			t.Fatal(err)
@@ -249,19 +249,8 @@ func TestAStartWithARetiredCodecRecordsItAgain(t *testing.T) {
 	}
 	second.Restart()
 	e.AwaitServing()
-	makeLeader(t, e, second)
+	e.MakeLeader(second)
 	awaitRecord(t, second, "/secret ")
-}
-
-// makeLeader retries a transfer, because on a loaded machine the successor may be too slow, and another member is elected.
-func makeLeader(t *testing.T, e *servertest.Ensemble, m *servertest.Member) {
-	t.Helper()
-	servertest.Await(t, m.String()+" gets the leadership", func() error {
-		if leader := e.Leader(); leader != m {
-			return errors.Join(leader.Server().MoveLeader(servertest.Context(t), messages.ServerID(m.ID)), fmt.Errorf("%v leads", leader))
-		}
-		return nil
-	})
 }
 
 // encodedRecord is the body of a request.
@@ -346,7 +335,7 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 		t.Errorf("a member that has yet to receive a new codec must stay ready: %v", r)
 	}
 
-	makeLeader(t, e, lacking)
+	e.MakeLeader(lacking)
 	e.AwaitServing()
 	refused(leader.Connect().Set(ctx, "/secret", nil, -1))
 }

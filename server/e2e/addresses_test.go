@@ -32,7 +32,7 @@ func TestMemberWithSeveralAddresses(t *testing.T) {
 				}
 				m.Set(strings.Replace(third.ServerLine(), "server.3=", "server.3=127.0.0.1:"+first+":participant|", 1))
 			}
-			makeLeader(t, e.StartAll(), third)
+			e.StartAll().MakeLeader(third)
 			e.AwaitServing()
 			ctx := servertest.Context(t)
 			if _, err := e.Members[0].Connect().Create(ctx, "/a", nil, client.Persistent); err != nil {

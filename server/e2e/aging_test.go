@@ -149,7 +149,7 @@ func (a *aging) write(m *servertest.Member, n int) {
 	})
 }
 
-func (a *aging) newTerm() { makeLeader(a.t, a.Ensemble, a.Follower()) }
+func (a *aging) newTerm() { a.MakeLeader(a.Follower()) }
 
 func (a *aging) restore() {
 	leader := a.Leader()

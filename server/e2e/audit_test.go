@@ -49,7 +49,7 @@ func TestAuditOfSessionsInAnEnsemble(t *testing.T) {
 	closed(1, "/closed-1")
 	lost(2, "/lost-2")
 	closed(4, "/closed-4")
-	makeLeader(t, e, e.Follower())
+	e.MakeLeader(e.Follower())
 	e.AwaitServing()
 	lost(3, "/lost-3")
 	closed(1, "/last")

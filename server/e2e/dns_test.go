@@ -54,7 +54,7 @@ func TestLeaderChangesWithoutDNS(t *testing.T) {
 			servertest.Eventually(t, "all members know each other", func() bool { return knowEachOther(e, peers) })
 			fault(dns)
 			for _, m := range e.Members {
-				makeLeader(t, e, m)
+				e.MakeLeader(m)
 				e.AwaitServing()
 			}
 			servertest.Eventually(t, "calls reach all members", func() bool {
@@ -86,7 +86,7 @@ func TestLookupsSlowerThanTheDialTimeout(t *testing.T) {
 	dns.Set(moved.HostName(), "127.0.0.3")
 	moved.Start()
 	e.AwaitServing()
-	makeLeader(t, e, moved)
+	e.MakeLeader(moved)
 	e.AwaitServing()
 	createAt(t, e.Follower(), "/a")
 }

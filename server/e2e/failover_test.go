@@ -122,7 +122,7 @@ func TestFailoverBackToBackTransfersWithASlowMember(t *testing.T) {
 		for _, c := range clients {
 			c.send(10)
 		}
-		makeLeader(t, e, to)
+		e.MakeLeader(to)
 		from, to = to, from
 	}
 	for _, c := range clients {

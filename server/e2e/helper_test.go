@@ -80,18 +80,6 @@ func connectString(members ...*servertest.Member) string {
 // lookings returns how often the member has started to look for a leader.
 func lookings(m *servertest.Member) int64 { return m.Metrics()["ensemble_lookings_total"] }
 
-// makeLeader transfers the leadership to a member, unless it leads already, and retries after any error.
-func makeLeader(t *testing.T, e *servertest.Ensemble, m *servertest.Member) {
-	t.Helper()
-	servertest.Await(t, m.String()+" gets the leadership", func() error {
-		if leader := e.Leader(); leader != m {
-			// On a loaded machine the successor may be too slow, and another member is elected.
-			return errors.Join(leader.Server().MoveLeader(servertest.Context(t), messages.ServerID(m.ID)), fmt.Errorf("%v leads", leader))
-		}
-		return nil
-	})
-}
-
 func writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

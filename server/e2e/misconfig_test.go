@@ -162,7 +162,7 @@ func TestHostNamesOfMembers(t *testing.T) {
 	dns.Set("s3.test", "127.0.0.3")
 	e.Members[2].Start()
 	e.AwaitServing()
-	makeLeader(t, e, e.Members[2])
+	e.MakeLeader(e.Members[2])
 	e.AwaitServing() // the others have found it at its new address: it listens nowhere else
 	if _, err := e.Members[0].Connect().Create(ctx, "/b", nil, client.Persistent); err != nil {
 		t.Error(err)

@@ -343,6 +343,6 @@ func TestStageFollowsItsRole(t *testing.T) {
 	}
 	for range 2 {
 		servertest.RetrySlower(t, time.Second, check)
-		makeLeader(t, e, e.Follower())
+		e.MakeLeader(e.Follower())
 	}
 }

@@ -273,7 +273,7 @@ func TestPeerListenerPanicsAtOnce(t *testing.T) {
 		servertest.Receive(t, "the panic", a.saboteurs[victim].hit)
 	}
 	a.AwaitServing()
-	makeLeader(t, a.Ensemble, a.Members[victim]) // the others must reach its listeners
+	a.Ensemble.MakeLeader(a.Members[victim]) // the others must reach its listeners
 	a.AwaitServing()
 	a.progress("writes after a peer listener failed at its start", 5)
 	a.verify()

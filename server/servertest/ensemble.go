@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -184,6 +185,18 @@ func (e *Ensemble) Follower() *Member {
 		e.t.Fatal("find a follower: only the leader is reachable")
 	}
 	return others[0]
+}
+
+// MakeLeader transfers the leadership to a member, unless it leads already. The members must run in the test's process. On a loaded machine
+// the successor may be too slow and another member is elected, so MakeLeader retries after any error.
+func (e *Ensemble) MakeLeader(m *Member) {
+	e.t.Helper()
+	Await(e.t, m.String()+" gets the leadership", func() error {
+		if leader := e.Leader(); leader != m {
+			return errors.Join(leader.Server().MoveLeader(Context(e.t), messages.ServerID(m.ID)), fmt.Errorf("%v leads", leader))
+		}
+		return nil
+	})
 }
 
 func (e *Ensemble) findLeader(allServe bool) (*Member, error) {
