@@ -69,10 +69,23 @@ func TestFollowerCommitSavesARoundTrip(t *testing.T) {
 	}
 }
 
-// The leader has offered a write that no follower can log. Requests that need no disk must not wait for it.
+// The leader has offered a write that no follower can log. Requests that need no disk must not wait for it, also after a follower has rejoined.
 func TestOpenOfferBlocksNoRead(t *testing.T) {
 	faults := map[string]func(e *farScene){
 		"full": func(e *farScene) { e.fill(e.follower, e.third) },
+		"full, and the link breaks": func(e *farScene) {
+			e.fill(e.follower, e.third)
+			e.pass(sceneTick)
+			e.breakLink(e.follower)
+			e.pass(sceneSync)
+		},
+		"full, and the follower restarts": func(e *farScene) {
+			e.fill(e.follower, e.third)
+			e.pass(sceneTick)
+			e.powerOff(e.follower)
+			e.follower.start()
+			e.pass(sceneSync)
+		},
 		"hung": func(e *farScene) {
 			e.follower.setDiskFault(diskFault{hung: true})
 			e.third.setDiskFault(diskFault{hung: true})
