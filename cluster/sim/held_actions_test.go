@@ -132,7 +132,7 @@ func heldActions() []heldAction {
 			heldAction{"remove", at, (*heldRun).remove},
 			heldAction{"kill", at, (*heldRun).stop},
 			heldAction{"restart", at, func(r *heldRun, s *server) { r.restartAfter(s, func() {}) }},
-			heldAction{"wipe", at, func(r *heldRun, s *server) { r.restartAfter(s, s.wipe) }},
+			heldAction{"wipe", at, (*heldRun).replaceDisk},
 			heldAction{"damage", at, func(r *heldRun, s *server) { r.restartAfter(s, s.damageLog) }},
 			heldAction{"fill", at, func(r *heldRun, s *server) { r.fill(s) }},
 		)
@@ -219,11 +219,16 @@ func (r *heldRun) stop(s *server) {
 func (r *heldRun) restartAfter(s *server, change func()) {
 	r.powerOff(s)
 	change()
-	if slices.Contains(r.full, s) && len(s.files("")) > 0 {
+	if slices.Contains(r.full, s) {
 		s.leaveFree(r.room)
 	}
 	r.down = slices.DeleteFunc(r.down, func(other *server) bool { return other == s })
 	s.start()
+}
+
+func (r *heldRun) replaceDisk(s *server) {
+	r.full = slices.DeleteFunc(r.full, func(other *server) bool { return other == s })
+	r.restartAfter(s, s.wipe)
 }
 
 func (s *server) wipe() {

@@ -77,7 +77,7 @@ func gaps(first, second heldAction) []string {
 	switch {
 	case first.role != second.role && weakens(first) && weakens(second) && (first.losesData() || second.losesData()):
 		return nil
-	case first.role == second.role && (first.is("wipe") || second.is("wipe")) && (first.is("fill") || second.is("fill")):
+	case first.role == second.role && first.is("wipe") && second.is("fill"):
 		return nil // a server that cannot create its data directory exits
 	case first.rejoins() && second.role == theLeader && second.is("kill", "restart"):
 		return []string{noGap, longGap, "EpochAck", "NewLeader", "NewLeaderAck", "UpToDate", "Propose", "Ack"}
