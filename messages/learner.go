@@ -167,7 +167,7 @@ type SyncRequests struct {
 }
 
 // SyncRequest is one of them. After is the last transaction proposed before it; 0: it is a linearizable read, which needs what is
-// committed when the leader hears of it.
+// committed, on the leader or through an Offer, when the leader hears of it.
 type SyncRequest struct {
 	Server ServerID
 	Ticket RequestID

@@ -48,7 +48,7 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 	case *messages.Inform:
 		err = a.inform(ctx, m)
 	case *messages.RemoteCompletions:
-		if a.start.Features.Own&messages.FeatureFollowerCommit != 0 { // no heartbeat may have preceded the answer to a sync
+		if a.followerCommit() { // no heartbeat may have preceded the answer to a sync
 			ctx.Send(a.links.Touches(), session.TakeTouches{})
 		}
 		ctx.Send(a.links.Commit, &messages.Completions{Items: mergeCarriers(m.Items)})
@@ -65,6 +65,10 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 	if err != nil {
 		a.fail(ctx, err)
 	}
+}
+
+func (a *learnerActor) followerCommit() bool {
+	return a.start.Features.Own&messages.FeatureFollowerCommit != 0
 }
 
 // leadershipTransferred is the leader's last message. If this server has all that it names, the pipeline waits for the next leader.

@@ -60,7 +60,11 @@ func (a *learnerActor) synchronizeInMemory(ctx actor.Context, msg any) (handled 
 		if _, err = a.core.LeaderInfo(m.Epoch); err == nil {
 			a.env.Status.PutPhase(PhaseSynchronization)
 			a.syncBegan = a.env.now()
-			ctx.Send(a.link, &messages.EpochAck{CurrentEpoch: a.core.current, Last: a.last()})
+			ack := &messages.EpochAck{CurrentEpoch: a.core.current, Last: a.last()}
+			if a.followerCommit() && ack.CurrentEpoch == m.Epoch && !a.env.Store.MayVote() {
+				ack.CurrentEpoch = 0 // this server may have forgotten an offer of this leader
+			}
+			ctx.Send(a.link, ack)
 		}
 	case *messages.Truncate:
 		a.state.Tree = tree.New() // a tree cannot be rolled back, so the leader sends everything

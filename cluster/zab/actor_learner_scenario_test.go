@@ -159,6 +159,7 @@ func openStore(s *step, fs disk.FS) (*persistence.Store, *persistence.Recovered)
 //	  [digests]    the leader's release compares digests
 //	  [in-place]   clients have stayed connected since a leadership transfer
 //	  [moves]      the previous leader has reported its session moves, so clients can wait for a successor
+//	  [abstains]   the server may have lost data, so it does not vote
 //	  [follower-commit]
 func (r *diskScene) start(s *step, env Environment) {
 	r.memory = disk.NewMemFS()
@@ -180,6 +181,9 @@ func (r *diskScene) start(s *step, env Environment) {
 	}
 	if s.flag("moves") {
 		start.Moves.last = 1
+	}
+	if s.flag("abstains") {
+		s.must(store.Dir().WithdrawVote())
 	}
 	if s.flag("follower-commit") {
 		start.Features.Own = messages.FeatureFollowerCommit

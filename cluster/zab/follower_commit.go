@@ -43,11 +43,13 @@ import (
 //
 //   - Syncs and rejections wait for the last proposal. A transfer and a restore wait until that is committed, so no offer is open.
 //   - Commit, Inform and the window need transactions that are certainly committed.
-//   - Ping.Last, the limits on lag and stalls, rest and the status measure progress. An open offer delays them by at most the time that
-//     the quorum takes to log a proposal, which those limits bound.
+//   - Ping.Last, the limits on lag and stalls, rest and the status measure the leader's progress, and count an open offer as a proposal.
+//   - Revalidated.After has no reader. The reconnect's barrier decides what its client sees.
 //   - A follower with a full disk acknowledges what it has applied. It has applied an offered transaction only if it has logged it.
 //
-// A read without a sync on the leader can therefore miss a write that another session has seen, as on any follower.
+// A read without a sync on the leader can therefore miss a write that another session has seen, as on any follower. If a follower with an
+// open offer is down and no other can log, the offer cannot be settled, and linearizable reads and reconnects must wait. With forceSync=no,
+// a power failure can shorten a log that looks intact. A linearizable read can then miss the write until that is committed again.
 // Scenarios: leader/offers_*, learner/offers, learner_actor/offers.
 
 // leaderOffers is the leader's side of these rules.
@@ -195,18 +197,25 @@ func (o *leaderOffers) advanced(now int64) {
 // admit reports whether a learner that has promised may be synchronized, and otherwise drops it. Its Ack for an open offer may have been
 // lost with its previous link.
 //
-// If its log is intact, the promise replaces that Ack: the log is durable, and the follower has committed nothing after its end. If the
-// log is damaged, replaced or not on disk, the follower may have answered a write that only this server still has. It must then not
-// regain its vote until the other voters have committed the offer. It cannot help with that, so a new term would not either.
+// If its log is intact, the promise replaces that Ack: the log is durable, and the follower has committed nothing after its end. Otherwise
+// the follower may have answered a write that only this server still has, and must not regain its vote until the other voters have
+// committed the offer. Ending the term would not shorten that wait, because the next term would need the same voters.
+//
+// A learner that follows in memory confirms nothing, but it may join if its history ends before the open offers. A release without offers
+// reports an epoch in that case even if its log is damaged.
 func (o *leaderOffers) admit(s *learnerState, m *messages.EpochAck, now int64) bool {
 	l := o.leader
 	offered := o.latest[s.id]
 	if offered <= l.committed {
 		return true
 	}
-	if s.observer || s.isNew || m.CurrentEpoch != l.epoch || m.Last > l.proposed {
-		l.drop(s, fmt.Sprintf("it may have answered writes up to %v that it no longer has on disk, so it can rejoin only when another voter "+
-			"has logged them (followerCommit)", offered))
+	intact := !s.isNew && m.CurrentEpoch == l.epoch && m.Last <= l.proposed
+	if s.observer {
+		intact = intact && m.Last <= l.committed && s.reported&messages.FeatureFollowerCommit != 0
+	}
+	if !intact {
+		l.drop(s, fmt.Sprintf("it may have answered writes up to %v, which its log cannot confirm (followerCommit); it can rejoin once "+
+			"another voter has logged them, so check the disks of the other voters", offered))
 		return false
 	}
 	delete(o.latest, s.id)

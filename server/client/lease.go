@@ -19,8 +19,8 @@ import (
 // directions between follower and leader preserve order. The follower has therefore replied to every heartbeat that precedes the answer to
 // P before it forwards R, and the leader has those replies when it answers R. The answer to R thus confirms all touches up to the last
 // heartbeat before the answer to P. serverKind describes how old that heartbeat and its touches can be. The handshake needs no report,
-// because the leader itself creates or revalidates the session. If a commit completes P before its heartbeat, the follower reports its
-// touches at that point.
+// because the leader itself creates or revalidates the session. If P is completed without a heartbeat, by a commit or with
+// followerCommit, the follower reports its touches at that point.
 //
 // A Troupe server reports only one touch in each 1/32 of the timeout. The leader adds that interval to the timeout, but a leader of an
 // earlier release does not, and the handshake does not reveal the leader's release. The client therefore subtracts the interval.
@@ -46,7 +46,7 @@ const (
 	// kindCoarse is a Troupe server that makes no promise in the handshake: an earlier release, or a member that follows ZooKeeper. It may
 	// report only the first touch of each tick, and its sync may be ZooKeeper's.
 	kindCoarse
-	// kindPrompt is a Troupe server whose sync causes a heartbeat and waits for a quorum. See jute.AppendProvesSessions.
+	// kindPrompt is a Troupe server whose sync reports the touches and needs a quorum. See jute.AppendProvesSessions.
 	kindPrompt
 )
 
