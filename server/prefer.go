@@ -3,6 +3,7 @@ package server
 import (
 	"os"
 	"slices"
+	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
@@ -19,5 +20,13 @@ func (s *Server) setPreference(o *cluster.Options) {
 	machine, _ := os.Hostname() // empty on failure
 	o.Preferred = slices.ContainsFunc(s.config.Ensemble.LeaderPrefer, func(entry string) bool { return prefer.Matches(entry, own, machine) })
 	hold := prefer.NewHold(s.members, s.runtime)
-	o.KeepsLeadership = func() bool { return hold.Active() || s.env.Restores.Busy() }
+	var logged atomic.Bool
+	o.KeepsLeadership = func() bool { // the leader calls it only while a transfer is due
+		keeps := hold.Active() || s.env.Restores.Busy()
+		if !logged.Swap(keeps) && keeps {
+			s.log.Info().Str("component", "leader").
+				Msg("the transfer to a preferred member is postponed by move-leader, a restore, troupe roll or another client of GET /restart")
+		}
+		return keeps
+	}
 }

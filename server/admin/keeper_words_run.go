@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
-	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/internal/prefer"
 )
 
@@ -117,9 +117,10 @@ func yieldLeadership(ctx context.Context, a *Server) (text string, err error) {
 	if s, member := a.env.Ensemble(); !member {
 		err = errors.New("this server is standalone: there is no other server to transfer leadership to")
 	} else if s.State == messages.Leading {
-		var moved probes.Move
-		if moved, err = (probes.Move{From: s.ID}).Request(ctx, a.env.Members); err == nil {
-			a.env.HoldLeader(ctx, moved.To, prefer.AfterMove)
+		err = a.env.MoveLeader(ctx, 0)
+		if err == nil {
+			s, _ = a.env.Ensemble()
+			a.env.HoldLeader(ctx, cmp.Or(s.OtherLeader, s.Leader), prefer.AfterMove)
 		}
 	}
 	return "Sent yield leadership request to leader.", err

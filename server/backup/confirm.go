@@ -41,6 +41,16 @@ func (s *Service) withConfirmTimeout(ctx context.Context, round func(ctx context
 	}
 }
 
+// CatchUp returns once this server's tree has every write that was acknowledged before the call. It writes nothing. The error matches
+// ErrNoLeader if this server is not the leader, or if no quorum confirms that.
+func (s *Service) CatchUp(ctx context.Context) error {
+	view := s.o.View()
+	if !leads(view) {
+		return unconfirmed("this server is no longer the leader")
+	}
+	return s.confirm(ctx, view)
+}
+
 // confirm returns once the leader's tree has every write that was acknowledged before the call.
 func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 	if view.Role == stage.RoleStandalone {

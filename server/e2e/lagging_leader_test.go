@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
@@ -37,6 +38,16 @@ func startLaggingLeader(t *testing.T, keys ...string) *laggingLeader {
 }
 
 func (l *laggingLeader) wrap(name string, inner actor.Actor) actor.Actor {
+	if name == "leader" {
+		return actor.ReceiveFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(zab.ConfirmLeadership); ok { // on a real link, the Acks precede the replies to this heartbeat
+				for id := range l.dropped {
+					ctx.Send(ctx.Self(), &messages.Ack{Server: messages.ServerID(id), Zxid: messages.Zxid(l.dropped[id].Swap(0))})
+				}
+			}
+			inner.Receive(ctx)
+		})
+	}
 	if name != "learnerhandler" {
 		return inner
 	}
@@ -109,6 +120,28 @@ func TestLaggingLeaderIsNotBehindInLogInfo(t *testing.T) {
 	}
 }
 
+// While commits stall, the stage must still ask the admission server. Otherwise the policy pass would let the write through unchecked.
+func TestLaggingLeaderStillChecksAWrite(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	asked := make(chan struct{}, 1)
+	rules := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var write map[string]any
+		if json.NewDecoder(r.Body).Decode(&write) == nil && write["version"] == 7.0 {
+			asked <- struct{}{}
+		}
+		fmt.Fprint(w, `{"allowed": true}`)
+	}))
+	t.Cleanup(rules.Close)
+	l := startLaggingLeader(t, "stages=admission", "stage.admission.path=/config", "stage.admission.policy=pass",
+		"stage.admission.limit=10s", "stage.admission.url="+rules.URL, "stage.admission.secret="+admissionSecret)
+	writer := l.Follower().Connect()
+	l.createAhead(t, writer, "/config")
+	if _, err := writer.Set(servertest.Context(t), "/config", nil, 7); err == nil || len(asked) == 0 {
+		t.Errorf("the write returned %v, and the admission server was asked %d times", err, len(asked))
+	}
+}
+
 // The rule is the one that the manual recommends for a check of old_value. The leader has taken over in place, with its earlier log.
 func TestLaggingLeaderAdmitsAConditionalWrite(t *testing.T) {
 	slowtest.Mark(t)
@@ -122,7 +155,7 @@ func TestLaggingLeaderAdmitsAConditionalWrite(t *testing.T) {
 	l := startLaggingLeader(t, "stages=admission", "stage.admission.path=/config", "stage.admission.timeout=30s",
 		"stage.admission.url="+rules.URL, "stage.admission.secret="+admissionSecret)
 	ctx := servertest.Context(t)
-	servertest.Await(t, "the leadership is transferred", func() error { return l.Leader().Server().MoveLeader(ctx, 0) })
+	l.MakeLeader(l.Follower())
 	follower := l.Follower()
 	writer := follower.Connect()
 	other := follower.Connect()

@@ -102,7 +102,7 @@ func TestOperatorsSuspendThePreference(t *testing.T) {
 		{"the command", "1", request(one, "/commands/move_leader?to=3"), true},
 		{"the command for the current leader", "3", request(three, "/commands/move_leader?to=3"), true},
 		{"the console", "1", request(two, "/console/api/member/transfer?from=1&to=3"), true},
-		{"the method", "1", func() { makeLeader(t, p.Ensemble, three) }, true},
+		{"the method", "1", func() { p.MakeLeader(three) }, true},
 		{"rqld", "1", word(three, "rqld"), true},
 		{"ydld", "1", word(one, "ydld"), true},
 		{"the plan of a rolling restart", "3", func() { p.ask(t, two, http.MethodGet, "/restart") }, true},

@@ -82,13 +82,11 @@ func AboutSent(err error, file string) error {
 	return errors.New(strings.ReplaceAll(err.Error(), file, "the uploaded backup"))
 }
 
-// catchUpTimeout limits the sync with which the leader obtains the writes that only followers have committed.
-const catchUpTimeout = 10 * time.Second
-
 func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) {
-	mayLag := s.o.FollowerCommit && (q.AtMs != 0 || q.AtZxid > s.o.View().LastZxid())
-	if mayLag && s.trySession(ctx, catchUpTimeout) != nil {
-		return nil, problem(http.StatusServiceUnavailable, backup.ErrNoLeader)
+	if s.o.FollowerCommit && (q.AtMs != 0 || q.AtZxid > s.o.View().LastZxid()) {
+		if err := s.o.Backups.CatchUp(ctx); err != nil {
+			return nil, problem(http.StatusServiceUnavailable, err)
+		}
 	}
 	view := s.o.View()
 	if view == nil {

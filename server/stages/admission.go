@@ -143,8 +143,13 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 	// The stage finishes before the item's deadline. At the deadline the policy pass would let the rest of a long multi through unchecked.
 	ctx, cancel := context.WithTimeout(instance, a.env.TimeLeft(*item)/10*9)
 	defer cancel()
+	// If commits stall, the admission server is still asked in time, with the stale node.
+	catchUp, cancelCatchUp := context.WithTimeout(ctx, a.env.TimeLeft(*item)/4)
+	defer cancelCatchUp()
 	mayPass := a.env.Settings.Text("policy") == custom.PassOn.String() || item.HasIdentity(messages.Identity{Scheme: messages.SchemeSuper})
-	nodes, growth, unchecked := oldNodes{env: a.env}, 0, false
+	nodes := oldNodes{env: a.env, catchUp: func() bool { return a.env.CatchUp(catchUp) == nil }}
+	growth := 0
+	unchecked := false
 	for i := range writes {
 		w := &writes[i]
 		response, err := a.ask(ctx, item, writes, i, &nodes)
@@ -191,7 +196,7 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 
 // ask sends the request for writes[i] to the admission server.
 func (a *admission) ask(ctx context.Context, item *custom.Item, writes []admissionWrite, i int, old *oldNodes) (admissionResponse, error) {
-	node, err := old.get(ctx, &writes[i])
+	node, err := old.get(&writes[i])
 	if err != nil {
 		return admissionResponse{}, err
 	}

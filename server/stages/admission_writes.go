@@ -1,7 +1,6 @@
 package stages
 
 import (
-	"context"
 	"fmt"
 	"path"
 	"strings"
@@ -78,21 +77,19 @@ type oldNode struct {
 // oldNodes reads the committed tree, with the earlier operations of one multi applied.
 type oldNodes struct {
 	env     *custom.Env
+	catchUp func() bool         // waits for the writes that followers may have answered, and reports whether the tree has them
 	written map[string]*oldNode // nil for a deleted node
 	last    *oldNode            // the result of the last call to get
 }
 
 // get returns the node that a write changes, or nil if it does not exist.
-func (o *oldNodes) get(ctx context.Context, w *admissionWrite) (_ *oldNode, err error) {
+func (o *oldNodes) get(w *admissionWrite) (_ *oldNode, err error) {
 	node, ok := o.written[w.Path]
 	if w.Sequential {
 		node = nil
 	} else if !ok {
 		node = o.read(w.Path)
-		if w.contradicts(node) { // the client may know of a write that only a follower has committed
-			if err := o.env.CatchUp(ctx); err != nil {
-				return nil, fmt.Errorf("wait for the commit of earlier writes: %w", err)
-			}
+		if w.contradicts(node) && o.catchUp() { // the client may know of a write that only a follower has committed
 			node = o.read(w.Path)
 		}
 		if node != nil {
