@@ -115,14 +115,14 @@ func TestSelectedRowsIncludeWhatTheyRequire(t *testing.T) {
 		"half load":        {measureMix, measureHalf},
 		"leader, in fdata": {"echo w1 c1, median", measureLeaderInSyncs, measureLeaderSet, measureLoneSet},
 	} {
-		s, err := selectRows(pattern, nil)
+		s, err := selectRows(pattern, nil, false)
 		got := slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(name string) bool { return name == "" || !s[name] })
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s selects %q, want %q: %v", pattern, got, want, err)
 		}
 	}
-	for _, pattern := range []string{"(", "no such row"} {
-		if _, err := selectRows(pattern, nil); err == nil {
+	for _, pattern := range []string{"(", "no such row", "distant"} {
+		if _, err := selectRows(pattern, nil, false); err == nil {
 			t.Errorf("%s is accepted", pattern)
 		}
 	}

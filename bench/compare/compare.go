@@ -97,7 +97,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	selected, err := selectRows(cfg.Rows, workloads)
+	selected, err := selectRows(cfg.Rows, workloads, cfg.RoundTrip != 0)
 	if err != nil {
 		return nil, err
 	}

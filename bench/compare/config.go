@@ -114,7 +114,7 @@ func (c Config) Validate() error {
 	if err != nil {
 		return err
 	}
-	if _, err := selectRows(c.Rows, workloads); err != nil {
+	if _, err := selectRows(c.Rows, workloads, c.RoundTrip != 0); err != nil {
 		return err
 	}
 	return c.Keys.Validate()

@@ -115,7 +115,7 @@ func distanceRows(groups ...string) (rows []reportRow) {
 func (c *comparer) distance(ctx context.Context, servers *subject.Servers, round int) error {
 	for _, group := range []string{atFollower, atLeader} {
 		rows := distanceRows(group)
-		if c.cfg.RoundTrip == 0 || !slices.ContainsFunc(rows, func(row reportRow) bool { return c.selected[row.measure] }) {
+		if !slices.ContainsFunc(rows, func(row reportRow) bool { return c.selected[row.measure] }) {
 			continue
 		}
 		var times [][]float64

@@ -14,7 +14,7 @@ import (
 
 func TestNeighborRowsRunOnlyOnRequest(t *testing.T) {
 	for pattern, want := range map[string]bool{"": false, "churn": false, "neighbor": true, "neighbor churn": true, "neighbor large": false} {
-		if s, err := selectRows(pattern, nil); err != nil || s["neighbor churn: flood rate"] != want {
+		if s, err := selectRows(pattern, nil, false); err != nil || s["neighbor churn: flood rate"] != want {
 			t.Errorf("%q selects %v: %v", pattern, s, err)
 		}
 	}

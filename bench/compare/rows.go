@@ -18,13 +18,18 @@ var restartMeasures = []string{measureFillMemory, measureSnapshotTail, measureSn
 // selection holds the names of the measures to take.
 type selection map[string]bool
 
-// selectRows returns the measures that the rows whose names match the pattern require.
-func selectRows(pattern string, workloads []*workload.Workload) (selection, error) {
+// selectRows returns the measures that the rows whose names match the pattern require. The distant rows need delayed links.
+func selectRows(pattern string, workloads []*workload.Workload, delayed bool) (selection, error) {
 	matcher, err := regexp.Compile(pattern)
 	if err != nil {
 		return nil, fmt.Errorf("invalid pattern of rows: %w", err)
 	}
 	rows, s := reportRows(), make(selection)
+	if !delayed {
+		rows = slices.DeleteFunc(rows, func(row reportRow) bool {
+			return strings.HasPrefix(row.measure, atFollower) || strings.HasPrefix(row.measure, atLeader)
+		})
+	}
 	for _, w := range workloads {
 		rows = append(rows, workloadRow(w.Name))
 	}
