@@ -69,7 +69,8 @@ func TestFollowerCommitSavesARoundTrip(t *testing.T) {
 	}
 }
 
-// The leader has offered a write that no follower can log. Requests that need no disk must not wait for it, also after a follower has rejoined.
+// The leader has offered a write that no follower can log. Requests that need no disk must not wait for it, also after a follower has
+// rejoined.
 func TestOpenOfferBlocksNoRead(t *testing.T) {
 	faults := map[string]func(e *farScene){
 		"full": func(e *farScene) { e.fill(e.follower, e.third) },

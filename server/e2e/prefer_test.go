@@ -53,7 +53,7 @@ func (p *preferring) ask(t *testing.T, m *servertest.Member, method, path string
 	t.Helper()
 	servertest.Eventually(t, path+" succeeds", func() bool {
 		r := m.HTTP(method, path, "", "Authorization", "digest super:secret", "X-Troupe-Write", "on")
-		return r.Status == http.StatusOK && !strings.Contains(string(r.Body), "failed to transfer") // a command's error has the status 200
+		return r.Status == http.StatusOK && !strings.Contains(r.Body, "failed to transfer") // a command's error has the status 200
 	})
 }
 

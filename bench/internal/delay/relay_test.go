@@ -125,7 +125,9 @@ func TestStopEndsABlockedConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop()
-	<-ended
+	if err := <-ended; err == nil {
+		t.Error("the endless copy has ended without an error")
+	}
 }
 
 func BenchmarkRoundTrip(b *testing.B) {
