@@ -54,9 +54,9 @@ func TestArchivedLogIsReclaimable(t *testing.T) {
 }
 
 // The log is several times as large as the disk. Writes must continue, the first backup must stay, and the archive must have no gap.
+// The test does not run in parallel, because it keeps the process busy and would make the ensembles of other tests time out.
 func TestArchiveGivesWayToWrites(t *testing.T) {
 	slowtest.Mark(t)
-	t.Parallel()
 	s, memory := newOnSmallDisk(t, 32<<20)
 	s.Schedule = backups.NewSchedule(s.env, backupDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 3})
 	s.write()

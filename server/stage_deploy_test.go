@@ -316,9 +316,9 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 		r := lacking.HTTP("GET", "/readyz", "")
 		return r.Status == http.StatusServiceUnavailable && strings.Contains(r.Body, "codec reverse")
 	})
-	if r := leader.HTTP("GET", "/status", ""); !strings.Contains(r.Body, "codec_missing") {
-		t.Errorf("the status is %s", r.Body)
-	}
+	servertest.Eventually(t, "the status reports the missing codec", func() bool {
+		return strings.Contains(leader.HTTP("GET", "/status", "").Body, "codec_missing")
+	})
 
 	if r := leader.HTTP("POST", "/codecs/reverse/retire", ""); r.Status != http.StatusOK {
 		t.Fatal(r)
