@@ -271,6 +271,9 @@ func TestLeaderPrefer(t *testing.T) {
 	if err != nil || len(c.Ensemble.LeaderPrefer) != 5 || len(warnings) != 1 || !strings.Contains(warnings[0].Text, "standalone") {
 		t.Errorf("valid entries on a standalone server: %v, %v", warnings, err)
 	}
+	if _, warnings, err := loadText(standalone+"\nfollowerCommit=true", nil, nil, nil); err != nil || len(warnings) != 1 {
+		t.Errorf("followerCommit on a standalone server: %v, %v", warnings, err)
+	}
 	for _, value := range []string{"0", "256", "-1", "1 2", "1;2", "zk1:2888", "[fd00::1]:2888", "zk*", "."} {
 		if _, _, err := loadText(standalone+value, nil, nil, nil); err == nil || !strings.Contains(err.Error(), "invalid entry") {
 			t.Errorf("%s: got %v", value, err)

@@ -225,7 +225,7 @@ func (l *loader) validate() {
 	l.validateClientTLS()
 	l.validateImport()
 	l.validateEnsemble()
-	l.validateLeaderPrefer()
+	l.validateZoneKeys()
 	l.validateAdminTLS()
 	l.validateJavaTLS()
 	l.validateBackup()
@@ -342,8 +342,8 @@ func (l *loader) validateEnsemble() {
 // hostName matches a DNS name.
 var hostName = regexp.MustCompile(`^[\w-]+(\.[\w-]+)*\.?$`)
 
-// validateLeaderPrefer checks only the form of the entries, because the membership may change. The status notes those that match no voter.
-func (l *loader) validateLeaderPrefer() {
+// validateZoneKeys checks only the form of leader.prefer, because the membership may change. The status notes entries that match no voter.
+func (l *loader) validateZoneKeys() {
 	c := l.cfg
 	for _, entry := range c.Ensemble.LeaderPrefer {
 		_, errIP := netip.ParseAddr(strings.Trim(entry, "[]"))
@@ -353,8 +353,15 @@ func (l *loader) validateLeaderPrefer() {
 				entry, messages.MaxServerID))
 		}
 	}
-	if len(c.Ensemble.LeaderPrefer) > 0 && !c.Ensemble.Distributed() && !c.Pending() {
-		l.warnIf("leader.prefer", func(string) string { return "has no effect, because this server runs standalone" })
+	if c.Ensemble.Distributed() || c.Pending() {
+		return
+	}
+	standalone := func(string) string { return "has no effect, because this server runs standalone" }
+	if len(c.Ensemble.LeaderPrefer) > 0 {
+		l.warnIf("leader.prefer", standalone)
+	}
+	if c.Ensemble.FollowerCommit {
+		l.warnIf("followerCommit", standalone)
 	}
 }
 

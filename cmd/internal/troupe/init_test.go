@@ -202,6 +202,7 @@ func TestNewHostsDoNotGetTheAliasesOfASingleHost(t *testing.T) {
 
 func TestInitSetsTheKeysForZones(t *testing.T) {
 	dir := t.TempDir()
+	provisionIn(t, t.TempDir(), "init a b c d e --out DIR --follower-commit", 0, "no effect with more than three voters")
 	provisionIn(t, dir, "init zk1 zk2 zk3 --out DIR --leader-prefer zk1,zk4", 2, `"zk4": expected one of the HOST arguments`)
 	provisionIn(t, dir, "init zk1 fd00::2 zk3 --out DIR --leader-prefer ZK1,[fd00::2] --follower-commit", 0, "")
 	provisionIn(t, dir, "init zk4 --replace zk1 --out DIR", 0, "zk1 was a preferred leader")
