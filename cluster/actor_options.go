@@ -56,6 +56,8 @@ type Options struct {
 	Preferred bool
 	// KeepsLeadership, if not nil, reports whether this server must postpone such a transfer. It must not block.
 	KeepsLeadership func() bool
+	// CanLead, if not nil, reports whether a preferred member may be the successor. It must not block.
+	CanLead func(messages.ServerID) bool
 
 	CommitLogCount int     // committed transactions kept in memory for learners that come back
 	CommitLogBytes int64   // their maximum size; 0 means 64 MiB, which is also the highest value

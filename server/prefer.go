@@ -29,4 +29,19 @@ func (s *Server) setPreference(o *cluster.Options) {
 		}
 		return keeps
 	}
+	o.CanLead = prefer.NewSuccessors(s.members, s.runtime, s.fitness, s.learnersInSync).CanLead
+}
+
+func (s *Server) fitness() (prefer.Fitness, error) {
+	free, err := s.o.FS.Free(s.store.Dir().LogDir)
+	return prefer.Fitness{Unlinked: s.env.Condition().Unlinked, FreeBytes: free}, err
+}
+
+func (s *Server) learnersInSync() (ids []messages.ServerID) {
+	for _, learner := range s.board.Status().Learners {
+		if learner.Synced {
+			ids = append(ids, learner.ID)
+		}
+	}
+	return ids
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 )
 
@@ -31,6 +32,8 @@ type Environment struct {
 	Gate Gate
 	// KeepsLeadership, if not nil, reports whether a leader must postpone the transfer to a preferred member. It must not block.
 	KeepsLeadership func() bool
+	// CanLead, if not nil, reports whether a preferred member may be the successor in that transfer. It must not block.
+	CanLead func(messages.ServerID) bool
 }
 
 // Gate keeps clients from reading data that is too old.

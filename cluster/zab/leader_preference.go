@@ -47,8 +47,9 @@ type leaderPreference struct {
 }
 
 // check measures the preferred learners, and starts a transfer if one is due. It returns the successor, or 0. It must be called after
-// each Tick. The function held, if not nil, reports whether an operator's task needs this server to remain the leader.
-func (p *leaderPreference) check(now int64, held func() bool) messages.ServerID {
+// each Tick. The function held, if not nil, reports whether an operator's task needs this server to remain the leader. The function
+// canLead, if not nil, reports whether a member has no fault that only it can see.
+func (p *leaderPreference) check(now int64, held func() bool, canLead func(messages.ServerID) bool) messages.ServerID {
 	l := p.leader
 	if !l.Active() {
 		return 0
@@ -68,8 +69,8 @@ func (p *leaderPreference) check(now int64, held func() bool) messages.ServerID 
 	if !due || busy || (held != nil && held()) {
 		return 0
 	}
-	to := l.bestSuccessor(p.due)
-	if l.TransferLeadership(to, now) != nil {
+	to := l.bestSuccessor(func(s *learnerState) bool { return p.due(s) && (canLead == nil || canLead(s.id)) })
+	if to == 0 || l.TransferLeadership(to, now) != nil {
 		return 0
 	}
 	p.backoffs[to].attempted(now)

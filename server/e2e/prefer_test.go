@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -25,11 +26,25 @@ type skippingClock struct {
 
 func (c skippingClock) MonoUs() int64 { return c.Clock.MonoUs() + c.skippedUs.Load() }
 
+// nearlyFullFS reports little free space on request, but accepts all writes.
+type nearlyFullFS struct {
+	disk.FS
+	nearlyFull *atomic.Bool
+}
+
+func (f nearlyFullFS) Free(dir string) (int64, error) {
+	if f.nearlyFull.Load() {
+		return 200 << 20, nil
+	}
+	return f.FS.Free(dir)
+}
+
 // preferring is an ensemble of three voters that prefers server 1, and whose timeouts outlast the time that a test skips.
 type preferring struct {
 	*servertest.Ensemble
-	skippedUs atomic.Int64
-	holds     [4]func() bool // by server id: whether it postpones the transfer to server 1
+	skippedUs  atomic.Int64
+	nearlyFull atomic.Bool    // the disks report little free space
+	holds      [4]func() bool // by server id: whether it postpones the transfer to server 1
 }
 
 func startPreferring(t *testing.T) *preferring {
@@ -40,6 +55,7 @@ func startPreferring(t *testing.T) *preferring {
 			"console.write=true", "keeper.compatible=true", superDigest),
 		Change: func(m *servertest.Member, o *server.Options) {
 			o.Clock = skippingClock{o.Clock, &p.skippedUs}
+			o.FS = nearlyFullFS{o.FS, &p.nearlyFull}
 			o.Tune = func(o *cluster.Options) { p.holds[m.ID] = o.KeepsLeadership }
 		},
 	})
@@ -79,6 +95,28 @@ func TestLeadershipReturnsToThePreferredMember(t *testing.T) {
 	if took := time.Since(moved) + time.Duration(p.skippedUs.Load())*time.Microsecond; took < 9*time.Minute {
 		t.Errorf("the operator's transfer was undone after %v", took)
 	}
+}
+
+func TestNearlyFullMemberIsNotPreferred(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	p := startPreferring(t)
+	one := p.Members[0]
+	three := p.Members[2]
+	p.nearlyFull.Store(true)
+	p.MakeLeader(three)
+	leadsAfterSkip := func() bool {
+		p.skip(2 * time.Second)
+		return one.Mode() == "leader"
+	}
+	servertest.Eventually(t, "the transfer is postponed", func() bool {
+		if leadsAfterSkip() {
+			t.Fatal("the member with a nearly full disk leads")
+		}
+		return strings.Contains(three.Log(), "the disk of its log has less than")
+	})
+	p.nearlyFull.Store(false)
+	servertest.Eventually(t, "server 1 leads", leadsAfterSkip)
 }
 
 func TestOperatorsSuspendThePreference(t *testing.T) {
