@@ -56,7 +56,8 @@ func (m *member) environment() *zab.Environment {
 	return &zab.Environment{
 		Runtime: m.rt, Self: m.Self, Network: m.Network, Store: m.Store, Status: m.Board, Limits: l,
 		SnapshotFactor: m.SnapshotFactor, ObserverLog: m.ObserverLog, LeaderDial: cmp.Or(m.LeaderDial, leaderDial),
-		DialTimeout: m.ElectionDial, Gate: roleGate{m}, KeepsLeadership: m.KeepsLeadership, CanLead: m.CanLead,
+		DialTimeout: m.ElectionDial, Gate: roleGate{m},
+		Preference: &zab.PreferenceChecks{KeepsLeadership: m.KeepsLeadership, CanLead: m.CanLead},
 	}
 }
 

@@ -30,7 +30,7 @@ func (a *leaderActor) answerTransfer(err error) {
 
 // transferIfPreferred lets the core transfer the leadership to a preferred member, and logs the reason and a failure.
 func (a *leaderActor) transferIfPreferred(now int64) {
-	to := a.core.preference.check(now, a.env.KeepsLeadership, a.env.CanLead)
+	to := a.core.preference.check(now, a.env.Preference)
 	if to == 0 {
 		return
 	}

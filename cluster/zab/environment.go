@@ -30,10 +30,14 @@ type Environment struct {
 	ObserverLog bool
 	// Gate may be nil.
 	Gate Gate
-	// KeepsLeadership, if not nil, reports whether a leader must postpone the transfer to a preferred member. It must not block.
-	KeepsLeadership func() bool
-	// CanLead, if not nil, reports whether a preferred member may be the successor in that transfer. It must not block.
-	CanLead func(messages.ServerID) bool
+	// Preference may be nil.
+	Preference *PreferenceChecks
+}
+
+// PreferenceChecks can postpone the transfer to a preferred member. Each function may be nil, and must not block.
+type PreferenceChecks struct {
+	KeepsLeadership func() bool                  // reports whether an operator's task needs this server to remain the leader
+	CanLead         func(messages.ServerID) bool // reports whether a member has no fault that only it can see
 }
 
 // Gate keeps clients from reading data that is too old.

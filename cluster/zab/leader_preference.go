@@ -47,9 +47,8 @@ type leaderPreference struct {
 }
 
 // check measures the preferred learners, and starts a transfer if one is due. It returns the successor, or 0. It must be called after
-// each Tick. The function held, if not nil, reports whether an operator's task needs this server to remain the leader. The function
-// canLead, if not nil, reports whether a member has no fault that only it can see.
-func (p *leaderPreference) check(now int64, held func() bool, canLead func(messages.ServerID) bool) messages.ServerID {
+// each Tick.
+func (p *leaderPreference) check(now int64, checks *PreferenceChecks) messages.ServerID {
 	l := p.leader
 	if !l.Active() {
 		return 0
@@ -66,10 +65,16 @@ func (p *leaderPreference) check(now int64, held func() bool, canLead func(messa
 		}
 		due = due || p.due(s)
 	}
-	if !due || busy || (held != nil && held()) {
+	if !due || busy {
 		return 0
 	}
-	to := l.bestSuccessor(func(s *learnerState) bool { return p.due(s) && (canLead == nil || canLead(s.id)) })
+	if checks == nil {
+		checks = &PreferenceChecks{}
+	}
+	if checks.KeepsLeadership != nil && checks.KeepsLeadership() {
+		return 0
+	}
+	to := l.bestSuccessor(func(s *learnerState) bool { return p.due(s) && (checks.CanLead == nil || checks.CanLead(s.id)) })
 	if to == 0 || l.TransferLeadership(to, now) != nil {
 		return 0
 	}

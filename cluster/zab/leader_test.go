@@ -124,7 +124,7 @@ func (r *term) establish(followers ...messages.ServerID) {
 func (r *term) tick(ms int64) {
 	r.now += ms
 	r.l.Tick(r.now)
-	r.l.preference.check(r.now, func() bool { return r.held }, nil)
+	r.l.preference.check(r.now, &PreferenceChecks{KeepsLeadership: func() bool { return r.held }})
 	r.l.digests.compare(r.now)
 	r.l.features.maintain()
 }
