@@ -198,7 +198,7 @@
       kinds:
         - code: prefer_unmatched
           text: an entry of leader.prefer matches no voter
-          next: troupe serve --help-config leader.prefer
+          next: troupe help zones
     - meaning: "*Note.* A member runs another version, which may lack a feature."
       fix: Finish the [upgrade](upgrading.md).
       kinds:
