@@ -85,7 +85,7 @@ func AboutSent(err error, file string) error {
 func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) {
 	if s.o.FollowerCommit && (q.AtMs != 0 || q.AtZxid > s.o.View().LastZxid()) {
 		if err := s.o.Backups.CatchUp(ctx); err != nil {
-			return nil, problem(http.StatusServiceUnavailable, err)
+			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("read the latest state for the restore: %w", err))
 		}
 	}
 	view := s.o.View()
