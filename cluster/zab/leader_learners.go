@@ -44,6 +44,7 @@ type learnerState struct {
 	lag      learnerLag
 	disk     learnerDisk
 	fitSince int64 // since when it has been fit to be a preferred leader, in the time of the progress log
+	refused  bool  // PreferenceChecks.CanLead has last returned false for it
 
 	trips     stopwatch // of its heartbeats
 	roundTrip int64     // their average

@@ -74,7 +74,13 @@ func (p *leaderPreference) check(now int64, checks *PreferenceChecks) messages.S
 	if checks.KeepsLeadership != nil && checks.KeepsLeadership() {
 		return 0
 	}
-	to := l.bestSuccessor(func(s *learnerState) bool { return p.due(s) && (checks.CanLead == nil || checks.CanLead(s.id)) })
+	to := l.bestSuccessor(func(s *learnerState) bool {
+		if !p.due(s) {
+			return false
+		}
+		s.refused = checks.CanLead != nil && !checks.CanLead(s.id)
+		return !s.refused
+	})
 	if to == 0 || l.TransferLeadership(to, now) != nil {
 		return 0
 	}

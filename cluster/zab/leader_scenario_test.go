@@ -175,6 +175,8 @@ var leaderCommands = commands[leaderScene]{
 		own.serves, own.applied = s.has("applied"), s.zxid("applied", 0)
 		own.full, own.resignations = s.flag("full"), int(s.number("resignations", 0))
 	},
+	// unable IDS: these preferred members report that they cannot lead.
+	"unable": func(r *leaderScene, s *step) { r.unable = s.servers() },
 	// hold [off]: an operator's task keeps the leadership here.
 	"hold":    func(r *leaderScene, s *step) { r.held = !s.flag("off") },
 	"restore": func(r *leaderScene, s *step) { s.refused(r.l.Finish(r.now)) },

@@ -12,10 +12,11 @@ import (
 
 // term drives the Leader of server 1. The scenarios in testdata/leader are built on it.
 type term struct {
-	t    testing.TB
-	l    *Leader
-	now  int64
-	held bool // an operator's task postpones the transfer to a preferred member
+	t      testing.TB
+	l      *Leader
+	now    int64
+	held   bool                // an operator's task postpones the transfer to a preferred member
+	unable []messages.ServerID // the preferred members that report a fault
 }
 
 var testLimits = Limits{Tick: 1000, InitLimit: 10_000, SyncLimit: 5000, EpochWait: 2000, Window: 500, WindowBytes: 1 << 20}
@@ -124,7 +125,10 @@ func (r *term) establish(followers ...messages.ServerID) {
 func (r *term) tick(ms int64) {
 	r.now += ms
 	r.l.Tick(r.now)
-	r.l.preference.check(r.now, &PreferenceChecks{KeepsLeadership: func() bool { return r.held }})
+	r.l.preference.check(r.now, &PreferenceChecks{
+		KeepsLeadership: func() bool { return r.held },
+		CanLead:         func(id messages.ServerID) bool { return !slices.Contains(r.unable, id) },
+	})
 	r.l.digests.compare(r.now)
 	r.l.features.maintain()
 }

@@ -195,9 +195,10 @@ func (l *Leader) maySucceed(id messages.ServerID) bool {
 // bestSuccessor chooses among the eligible voters that have a property: a preferred one if possible, and then the one with the highest
 // acknowledged zxid. It returns 0 if there is none.
 func (l *Leader) bestSuccessor(has func(*learnerState) bool) (best messages.ServerID) {
+	favored := func(s *learnerState) bool { return l.preference.favors(s) && !s.refused }
 	better := func(s, other *learnerState) bool {
-		if favored := l.preference.favors(s); favored != l.preference.favors(other) {
-			return favored
+		if favored(s) != favored(other) {
+			return favored(s)
 		}
 		return s.acked > other.acked
 	}

@@ -13,8 +13,9 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// A member can be a good follower and still a bad leader: another member may be unable to reach it, or its disk may be about to fill up.
-// The leader cannot see that, so it asks a preferred member before the transfer.
+// A member can be a good follower and still a bad leader: it may be cut off from another voter, or its disk may be about to fill up. The
+// leader cannot see that, so it asks a preferred member before the transfer. A firewall that blocks only one direction, or only the quorum
+// port, goes unnoticed, as it does in the status.
 const (
 	callFitness = "leader.fitness"
 	// verdictLifetime is how long a response is used.
