@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/startcheck"
@@ -86,6 +87,8 @@ func fileProblems(o Options, strict bool) []config.Problem {
 	}
 	k.add(checkTakenOver(disk.OSFS{}, c))
 	k.security(&Server{o: o, config: c})
+	keys, err := o.backupKeys()
+	k.add(err)
 	k.key("dataDir", startcheck.DataDir(c.Data.Dir, !c.Data.DirAutocreate))
 	if c.Data.LogDir != c.Data.Dir {
 		k.key("dataLogDir", startcheck.DataDir(c.Data.LogDir, !c.Data.DirAutocreate))
@@ -112,7 +115,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 		}
 	}
 	if o.Restore != "" && o.Restore != "-" {
-		k.add(checkRestore(&o))
+		k.add(checkRestore(&o, keys))
 	}
 	return k.problems
 }
@@ -154,19 +157,22 @@ func createsDirectory(c *config.Config, dir string) bool {
 }
 
 // checkRestore returns an error if the backup or the backup directory of --restore cannot be opened.
-func checkRestore(o *Options) error {
+func checkRestore(o *Options, keys *encryption.Keys) error {
 	fsys := bucket.Mount(context.Background(), disk.OSFS{}, o.Restore)
 	switch dir, err := o.restoresDirectory(fsys); {
 	case err != nil:
 		return err
 	case dir:
-		backups, _, err := archive.List(fsys, o.Restore)
-		if err == nil && len(backups) == 0 {
+		c, err := archive.Place{FS: fsys, Backups: o.Restore, Keys: keys}.Catalog(context.Background(), false)
+		if err == nil && len(c.Backups) == 0 {
 			err = fmt.Errorf("--restore: %s has no backups", o.Restore)
+			if c.KeyMissing {
+				err = fmt.Errorf("--restore: %s", c.Problems[len(c.Problems)-1])
+			}
 		}
 		return err
-	case bucket.IsURL(o.Restore):
-		f, err := fsys.Open(o.Restore)
+	case bucket.IsURL(o.Restore) || strings.HasSuffix(o.Restore, encryption.Suffix):
+		f, err := keys.FS(fsys).Open(o.Restore)
 		if err != nil {
 			return err
 		}

@@ -35,6 +35,7 @@ func (s *Server) features() []starter {
 		s.startMemory,
 		recoverywatch.Start,
 		backups.Start,
+		backups.WatchKeys,
 		backups.StartSchedule,
 		s.startClients,
 		userstore.Start,

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/userfile"
@@ -43,13 +44,26 @@ func (o *Options) openRestore() (done func(), err error) {
 	if err == nil && dir {
 		return func() {}, nil
 	}
+	source := userfile.Source{Name: o.Restore, Stdin: os.Stdin}
 	if err == nil {
-		o.restoreSource.input, err = userfile.Source{Name: o.Restore, Stdin: os.Stdin}.Open(context.Background(), userfile.Backup)
+		source.Keys, err = o.backupKeys()
+	}
+	if err == nil {
+		o.restoreSource.input, err = source.Open(context.Background(), userfile.Backup)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("start from a backup: %w", err)
 	}
 	return o.restoreSource.input.Close, nil
+}
+
+// backupKeys loads backup.keyFile. It returns nil if that is not set.
+func (o *Options) backupKeys() (*encryption.Keys, error) {
+	keys, err := encryption.Load(o.Config.Backup.KeyFile)
+	if err != nil {
+		return nil, o.Config.Wrong("backup.keyFile", err.Error())
+	}
+	return keys, nil
 }
 
 // restoresDirectory reports whether Restore names a backup directory instead of one backup.
@@ -67,6 +81,10 @@ func (o *Options) restoresDirectory(fsys disk.FS) (dir bool, err error) {
 
 // loadRestore builds the tree from the backup or the backup directory that Restore names.
 func (o *Options) loadRestore() (*tree.Tree, file.Info, error) {
+	keys, err := o.backupKeys()
+	if err != nil {
+		return nil, file.Info{}, err
+	}
 	source := o.restoreSource
 	switch {
 	case source == nil:
@@ -75,7 +93,7 @@ func (o *Options) loadRestore() (*tree.Tree, file.Info, error) {
 			return nil, file.Info{}, err
 		}
 		if !dir {
-			return file.LoadTree(bucket.Mount(context.Background(), o.FS, o.Restore), o.Restore, nil)
+			return file.LoadTree(keys.FS(bucket.Mount(context.Background(), o.FS, o.Restore)), o.Restore, nil)
 		}
 		source = &restoreSource{at: o.RestoreAt, ensemble: o.RestoreEnsemble}
 	case source.input != nil:
@@ -85,13 +103,13 @@ func (o *Options) loadRestore() (*tree.Tree, file.Info, error) {
 		}
 		return r.Tree(source.input.Name, nil)
 	}
-	place := archive.Place{FS: o.FS, Backups: o.Restore, Ensemble: source.ensemble}
+	place := archive.Place{FS: o.FS, Backups: o.Restore, Ensemble: source.ensemble, Keys: keys}
 	state, err := archive.TreeAt(context.Background(), place, cmp.Or(source.at, archive.Latest()), nil)
 	switch {
 	case errors.Is(err, archive.ErrShared):
 		return nil, file.Info{}, fmt.Errorf("%w: select one with --restore-ensemble ID; troupe backup list %s shows their backups. If the "+
 			"other members already serve, start this one without --restore", err, o.Restore)
-	case errors.Is(err, archive.ErrIncomplete):
+	case errors.Is(err, archive.ErrIncomplete) && !errors.Is(err, encryption.ErrKey):
 		return nil, file.Info{}, fmt.Errorf("%w; to give up the later transactions, pass that zxid as --restore-at", err)
 	case err != nil:
 		return nil, file.Info{}, fmt.Errorf("%s: %w", o.Restore, err)

@@ -108,7 +108,7 @@ func (a *Server) leaderID() messages.ServerID {
 
 // catalog lists this server's backup.dir. It works while the server is not serving, too.
 func (a *Server) catalog(ctx context.Context, withRanges bool) (*archive.Catalog, error) {
-	place := archive.Place{FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: lineage.Unlimited}
+	place := archive.Place{FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: lineage.Unlimited, Keys: a.env.BackupKeys}
 	view := a.env.View()
 	if view != nil {
 		place.Upto, place.Tree = view.LastZxid(), view.Tree

@@ -48,7 +48,7 @@ func (s *storedBackup) explain(err error) error {
 
 // checkBackupName accepts only the names that the catalog can list, so that a caller cannot read anything outside backup.dir.
 func checkBackupName(name string) error {
-	if !strings.HasSuffix(name, archive.Suffix) || strings.ContainsAny(name, "/\\\x00") {
+	if !archive.IsBackup(name) || strings.ContainsAny(name, "/\\\x00") {
 		return fmt.Errorf("invalid backup name %q: expected a name from troupe backup list, without a directory", name)
 	}
 	return nil
@@ -115,7 +115,7 @@ func (a *Server) openStoredBackup(ctx context.Context, name string) (*storedBack
 	if dir == "" {
 		return nil, errcode.NoSuchBackup.Mark(fmt.Errorf("the server has no backup named %s, because backup.dir is not set", name))
 	}
-	f, err := bucket.MountForReading(ctx, a.env.FS, dir).Open(bucket.Join(dir, name))
+	f, err := a.env.BackupKeys.FS(bucket.MountForReading(ctx, a.env.FS, dir)).Open(bucket.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errcode.NoSuchBackup.Mark(fmt.Errorf("%s has no backup named %s; see troupe backup list", dir, name))
 	}

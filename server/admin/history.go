@@ -51,7 +51,9 @@ func (a *Server) withHistory(s slots, w http.ResponseWriter, r *http.Request, re
 		a.fail(w, http.StatusServiceUnavailable, errNotServing)
 		return
 	}
-	respond(w, history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Tree: v.Tree})
+	respond(w, history.Source{
+		FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Keys: a.env.BackupKeys, Tree: v.Tree,
+	})
 }
 
 // fail sends an error as JSON.

@@ -225,7 +225,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 		return nil, errNotServing
 	}
 	state, err := archive.TreeAt(r.Context(), archive.Place{
-		FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: now.LastZxid(), Tree: now.Tree,
+		FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: now.LastZxid(), Tree: now.Tree, Keys: a.env.BackupKeys,
 	}, when, nil)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"io"
 
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -27,15 +28,18 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 	if err := s.freeSpaceFor(stream.Bytes); err != nil {
 		return "", err
 	}
-	name := bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store))
+	name := s.o.Keys.Name(bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store)))
 	var info file.Info
 	if bucket.IsURL(name) {
-		info, err = bucket.SaveBackup(paced{fsys}, name, stream, stream.Bytes, nil)
+		info, err = bucket.SaveEncryptedBackup(paced{fsys}, s.o.Keys, name, stream, stream.Bytes, nil)
 		if err != nil && info.FileBytes > 0 { // retention would never see an unreadable object, and every retry would add one
 			disk.Discard(fsys, nil, name)
 		}
 	} else {
-		info, err = file.Save(paced{fsys}, name, stream, nil)
+		var stored io.Reader
+		if stored, err = s.o.Keys.Encrypt(stream); err == nil {
+			info, err = file.Save(s.o.Keys.FS(paced{fsys}), name, stored, nil)
+		}
 	}
 	if err != nil {
 		return "", err

@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
@@ -49,9 +50,6 @@ const (
 	extraPause = 4
 )
 
-var errBehind = errors.New("the log is not archived, because the server has again purged log files before they were uploaded; the store " +
-	"may be slower than the ensemble's writes. Archiving resumes with the next backup, within an hour")
-
 // ScheduleOptions specify when and where backups are saved.
 type ScheduleOptions struct {
 	FS      disk.FS
@@ -63,6 +61,7 @@ type ScheduleOptions struct {
 	Applied func() messages.Zxid // returns the last transaction applied to this server's tree
 	Now     func() time.Time
 	Log     zerolog.Logger
+	Keys    *encryption.Keys // if nil, new files are not encrypted
 }
 
 // Schedule saves backups when they are due, archives the log next to them, and removes old files. If several servers
@@ -92,6 +91,8 @@ type Schedule struct {
 	listing  atomic.Int64          // when the running listing of the directory began, in Unix milliseconds; 0 if there is none
 	problem  atomic.Pointer[error] // nil unless the last check failed
 	listed   atomic.Pointer[[]lineage.Backup]
+	locked   atomic.Pointer[error] // the result of History.KeyError at the last listing
+	cutSince atomic.Int64          // since when this leader has waited for an extra backup, in Unix milliseconds; 0 if it does not
 }
 
 // NewSchedule creates a Schedule. Call Start to run it.
@@ -128,6 +129,14 @@ func (s *Schedule) Problem() error {
 		}
 	}
 	if err := s.problem.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// KeyError returns the error for one of this ensemble's files that no key decrypts, or nil if the last check found none.
+func (s *Schedule) KeyError() error {
+	if err := s.locked.Load(); err != nil {
 		return *err
 	}
 	return nil
@@ -235,6 +244,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	fsys := bucket.Mount(ctx, s.o.FS, s.o.Dir)
 	place, h, err := s.list(fsys)
 	if err != nil || place.Upto == lineage.Unlimited || !s.o.Leads() {
+		s.cutSince.Store(0)
 		return err
 	}
 	due, gap := s.due(h, now), false
@@ -258,6 +268,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 			return err
 		}
 		s.copiedIn = view
+		s.cutSince.Store(0)
 		if s.mustPrune = true; gap {
 			s.bridgedAt = now
 		}
@@ -285,14 +296,9 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 			return cmp.Or(pruneErr, err)
 		}
 	}
-	return cmp.Or(s.copyLog(place, h, now), pruneErr)
-}
-
-// noticePurgedLog records a cut if this leader has purged log files since the last check, before they were copied to a directory.
-func (s *Schedule) noticePurgedLog(h *lineage.History) {
-	if !bucket.IsURL(s.o.Dir) && s.service.stillServes(s.copiedIn) && h.Detached() {
-		s.noteCut(s.o.Applied())
-	}
+	err = s.copyLog(place, h, now)
+	s.noticeWait(h, now)
+	return cmp.Or(err, pruneErr)
 }
 
 // copyLog archives the log since the oldest scheduled backup, except for the part that has given way to the data.
@@ -324,22 +330,6 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	return nil
 }
 
-// mustBridge reports whether a backup is needed now because the archive cannot be continued without a gap. In a directory, only a failure
-// or a repair counts as a cause here: if each member has its own directory, every change of the leader leaves such a gap.
-func (s *Schedule) mustBridge(h *lineage.History, now time.Time) (bool, error) {
-	if s.repaired && (h.Own == nil || len(h.Own.Segments) == 0 || h.Detached()) {
-		return true, nil
-	}
-	failed := s.Problem() != nil && !errors.Is(s.Problem(), errBehind)
-	if !failed && !bucket.IsURL(s.o.Dir) || !h.Detached() {
-		return false, nil
-	}
-	if !failed && now.Sub(s.bridgedAt).Abs() < bridgeInterval {
-		return false, errBehind
-	}
-	return true, nil
-}
-
 // owns reports whether this ensemble's schedule writes the object with a URL.
 func (s *Schedule) owns(h *lineage.History, url string) bool {
 	name := path.Base(url)
@@ -357,6 +347,7 @@ func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
 	if err != nil {
 		return p, nil, err
 	}
+	s.locked.Store(new(h.KeyError()))
 	s.readShortened(p.Upto)
 	s.measure(h)
 	newest := int64(0)
@@ -372,11 +363,11 @@ func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
 
 // open selects this ensemble's files in the directory. While the server is not serving, the Upto field of the Place is lineage.Unlimited.
 func (s *Schedule) open(fsys disk.FS, cache *lineage.Cache) (archive.Place, *lineage.History, error) {
-	p := archive.Place{FS: fsys, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
+	p := archive.Place{FS: fsys, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited, Keys: s.o.Keys}
 	if view := s.service.o.View(); view != nil {
 		p.Upto, p.Tree = s.o.Applied(), view.Tree
 	}
-	h, err := lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: cache})
+	h, err := lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Keys: p.Keys, Cache: cache})
 	return p, h, err
 }
 

@@ -162,7 +162,7 @@ func oldestHistory(logs, backups []archivedFile, newest messages.Zxid, missing f
 func (s *Schedule) removable(h *lineage.History) (logs, backups []archivedFile) {
 	for _, l := range h.Archived {
 		for i, segment := range l.Segments {
-			if info, err := s.o.FS.Stat(segment.Path); err == nil && h.Abandoned(segment.First) == nil {
+			if info, err := s.o.Keys.FS(s.o.FS).Stat(segment.Path); err == nil && h.Abandoned(segment.First) == nil {
 				logs = append(logs, archivedFile{segment.Path, info.Size, max(l.Last(i), segment.First)})
 			}
 		}
@@ -203,7 +203,7 @@ func (s *Schedule) discard(files []archivedFile, spare int64) error {
 	}
 	s.noteShortened() // in case of a crash; it is repeated below, because the disk may be full
 	for _, f := range files {
-		if err := disk.RemoveIfExists(s.o.FS, f.path); err != nil {
+		if err := disk.RemoveIfExists(s.o.Keys.FS(s.o.FS), f.path); err != nil {
 			s.space.listed = false
 			return fmt.Errorf("free disk space for the data: %w", err)
 		}
@@ -286,10 +286,4 @@ func (s *Schedule) Shortened() (at time.Time, ok bool) {
 	ms := s.space.shortenedAt.Load()
 	kept := max(s.o.Keep.Age, time.Duration(s.o.Keep.Count)*cmp.Or(s.o.Every.Interval, 24*time.Hour))
 	return time.UnixMilli(ms), ms != 0 && s.o.Now().Sub(time.UnixMilli(ms)).Abs() < kept
-}
-
-// extraDue reports whether an extra backup is due because the log after the newest one has been cut. No log is copied until then.
-func (s *Schedule) extraDue(h *lineage.History, now time.Time) bool {
-	last, _ := s.Last()
-	return s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid && now.Sub(last) >= extraInterval && now.Sub(s.savedAt).Abs() >= s.pause
 }

@@ -23,7 +23,7 @@ const maxErrorRunes = 400
 // readers of backups would report as damage.
 type storeError struct {
 	text string
-	kind error // fs.ErrNotExist, fs.ErrPermission, the context's error, or nil
+	kind error // fs.ErrNotExist, fs.ErrPermission, errReplaced, the context's error, or nil
 }
 
 // Error implements error.
@@ -46,6 +46,9 @@ func describe(operation, name string, err error) *storeError {
 		e.kind = fs.ErrNotExist
 	case "AccessDenied", "InvalidObjectState": // the second is for an object in an archive storage class
 		e.kind = fs.ErrPermission
+	}
+	if errors.Is(err, errReplaced) {
+		e.kind = errReplaced
 	}
 	return e
 }

@@ -18,10 +18,14 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
-const backupSuffix = ".backup"
+// isBackup reports whether a name is that of a backup, plain or encrypted.
+func isBackup(name string) bool {
+	return strings.HasSuffix(strings.TrimSuffix(name, encryption.Suffix), ".backup")
+}
 
 // IsURL reports whether a location is a URL of any scheme instead of a local path.
 func IsURL(location string) bool { return s3url.Is(location) }
@@ -50,7 +54,7 @@ func IsDir(ctx context.Context, url string) (bool, error) {
 	switch k, _ := keyOf(url); {
 	case k.path == "" || strings.HasSuffix(url, "/"):
 		return true, nil
-	case strings.HasSuffix(url, backupSuffix):
+	case isBackup(url):
 		return false, nil
 	}
 	names, err := Mount(ctx, disk.OSFS{}, url).ReadDir(url)

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 )
 
 // An object is read in blocks, one request each. The blocks double in size, so that reading a header is cheap and reading a whole
@@ -68,7 +69,7 @@ type object struct {
 // while others read them. They take one request in any case, unless they are cached.
 func (o *object) mayBeReplaced() bool {
 	_, cached := o.m.endpoint.cachedHead(head{o.key.String(), o.listedETag, int(o.size)})
-	return !cached && o.size <= minBlock && !isSegment(o.key) && !strings.HasSuffix(o.key.path, backupSuffix)
+	return !cached && o.size <= minBlock && !isSegment(o.key) && !isBackup(o.key.path) && !isEncrypted(o.key)
 }
 
 // Read implements io.Reader.
@@ -121,10 +122,13 @@ func (o *object) fetch(offset int64, wanted int) error {
 		length = 2 * maxHeadBytes // a scan needs only the headers
 	}
 	tolerated := []error{fs.ErrNotExist}
-	if strings.HasSuffix(o.key.path, backupSuffix) { // like a file without read permission, it must not make the other backups unusable
+	if isBackup(o.key.path) { // like a file without read permission, it must not make the other backups unusable
 		tolerated = append(tolerated, fs.ErrPermission)
 	}
-	return o.m.do("read", o.key, func(c *s3.Client, opt option) error {
+	if isEncrypted(o.key) { // a longer copy of an encrypted segment has other bytes, so its reader must open it again
+		tolerated = append(tolerated, errReplaced)
+	}
+	err := o.m.do("read", o.key, func(c *s3.Client, opt option) error {
 		for attempt := 1; ; attempt++ {
 			o.block = o.block[:0]
 			out, err := c.GetObject(o.m.ctx, &s3.GetObjectInput{
@@ -147,7 +151,13 @@ func (o *object) fetch(offset int64, wanted int) error {
 			}
 		}
 	}, tolerated...)
+	if errors.Is(err, errReplaced) {
+		o.m.changed(o.key)
+	}
+	return err
 }
+
+func isEncrypted(k key) bool { return strings.HasSuffix(k.path, encryption.Suffix) }
 
 var errReplaced = errors.New("the object was replaced while it was being read")
 

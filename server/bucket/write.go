@@ -18,6 +18,7 @@ import (
 
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 )
 
 const (
@@ -56,11 +57,18 @@ func Put(fsys disk.FS, url string, size int64, write func(io.Writer) error) erro
 // If the upload succeeds but the store refuses or fails the read, the object is kept, and the error comes with an Info that has only
 // FileBytes. An object that is read back with other contents is deleted.
 func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept func(backup.Info) error) (backup.Info, error) {
+	return SaveEncryptedBackup(fsys, nil, url, stream, size, accept)
+}
+
+// SaveEncryptedBackup is like SaveBackup, but encrypts the object unless keys is nil. The URL must then end in encryption.Suffix.
+func SaveEncryptedBackup(
+	fsys disk.FS, keys *encryption.Keys, url string, stream io.Reader, size int64, accept func(backup.Info) error,
+) (backup.Info, error) {
 	target := fsys
 	if wrapper, ok := fsys.(interface{ Unwrap() disk.FS }); ok {
 		target = wrapper.Unwrap()
 	}
-	err := Put(target, url, size, func(w io.Writer) error {
+	write := func(w io.Writer) error {
 		r, err := backup.OpenSource(sized{io.NopCloser(io.TeeReader(stream, w)), size}, url)
 		if err != nil {
 			return err
@@ -73,9 +81,12 @@ func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept f
 			_, err = r.Verify(url)
 		}
 		return err
-	})
-	if err != nil {
+	}
+	if err := Put(target, url, keys.Size(size), func(w io.Writer) error { return keys.Write(w, write) }); err != nil {
 		return backup.Info{}, err
+	}
+	if keys != nil {
+		fsys = keys.FS(fsys)
 	}
 	info, err := backup.Verify(fsys, url)
 	switch {

@@ -15,6 +15,9 @@ var backupGroup = &keyGroup{
 		keyText("backup.keep", "14", func(c *Config) any { return &c.Backup.Keep },
 			"Backup retention: either the number of backups to keep, or their maximum age with the unit h or d (for example 30d). With an age, "+
 				"the three newest backups are always kept. Fewer are kept if the data needs their disk space.").ours(),
+		keyText("backup.keyFile", "", func(c *Config) any { return &c.Backup.KeyFile },
+			"File of secret keys from age-keygen. The first key encrypts scheduled backups and the archived log, and all keys decrypt. A changed "+
+				"file is reloaded. If empty, the files are not encrypted.").ours().ofFile(),
 		keyBool("admin.snapshot.enabled", "true", func(c *Config) any { return &c.Admin.SnapshotEnabled },
 			"Enables ZooKeeper's snapshot command, troupe backup save and troupe history on this server. Scheduled backups are not affected."),
 		keyBool("admin.restore.enabled", "true", func(c *Config) any { return &c.Admin.RestoreEnabled },

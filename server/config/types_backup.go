@@ -13,6 +13,8 @@ type Backup struct {
 	Dir   string // a path or an s3:// URL; empty disables scheduled backups
 	Every string // unparsed value; see Schedule
 	Keep  string // unparsed value; see Retention
+	// KeyFile is a file of age identities. If it is empty, scheduled backups and the archived log are not encrypted.
+	KeyFile string
 }
 
 // Schedule defines when backups are taken: at a fixed interval, or daily at a time of day.

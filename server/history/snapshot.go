@@ -91,7 +91,7 @@ type recordReader interface {
 
 func (r *reader) openBase(b lineage.Base) (recordReader, error) {
 	if b.Backup {
-		return backup.Open(r.FS, b.Path)
+		return backup.Open(r.Keys.FS(r.FS), b.Path)
 	}
 	return snapshot.Open(r.FS, b.Path, r.Store.Dir().DatabaseID)
 }

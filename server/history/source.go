@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
@@ -23,6 +24,8 @@ type Source struct {
 	Upto  messages.Zxid // the last transaction that the server has applied
 	// Archive is a directory of backups and archived logs (see package server/backup/archive), or "" if there is none.
 	Archive string
+	// Keys decrypts the files in Archive. It may be nil.
+	Keys *encryption.Keys
 	// Tree is the server's current state; only its ancestors are used. If Tree is nil, the newest branch of history in the files is
 	// followed.
 	Tree *tree.Shared
@@ -37,7 +40,7 @@ type reader struct {
 	release func()
 	pace    pace
 
-	unavailable []string // has a note if Archive hangs, or is a bucket that cannot be read
+	unavailable []string // has a note if Archive hangs, is a bucket that cannot be read, or has files that no key decrypts
 }
 
 // open returns an error if the zxid at, which may be 0, is not part of the history.
@@ -47,7 +50,7 @@ func (s Source) open(ctx context.Context, at messages.Zxid) (*reader, error) {
 	}
 	r := &reader{Source: s, ctx: ctx, release: lineage.Hold(s.Store, s.Archive)}
 	r.FS = bucket.MountForReading(ctx, s.FS, s.Archive)
-	o := lineage.Options{FS: r.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree}
+	o := lineage.Options{FS: r.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree, Keys: s.Keys}
 	var err error
 	if r.line, err = lineage.Open(o); bucket.Failure(r.FS) != nil && ctx.Err() == nil {
 		r.unavailable = []string{"only this server's own files were read: " + err.Error()}
@@ -60,6 +63,9 @@ func (s Source) open(ctx context.Context, at messages.Zxid) (*reader, error) {
 	if err != nil {
 		r.release()
 		return nil, err
+	}
+	if err := r.line.KeyError(); err != nil {
+		r.unavailable = append(r.unavailable, "some files in backup.dir were not read: "+err.Error())
 	}
 	starts := r.line.Starts()
 	r.starts = slices.Replace(starts, 0, min(len(starts), 1), 0) // the oldest segment is visited with the snapshots before it

@@ -20,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/members"
@@ -59,6 +60,8 @@ type Options struct {
 	Clients func() []string // returns the members' client addresses; may be nil
 
 	FollowerCommit bool // the leader's tree may lack answered writes
+	// Keys decrypts the files in Archive. It may be nil.
+	Keys *encryption.Keys
 }
 
 // Service restores backups. It is safe for concurrent use.

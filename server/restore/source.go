@@ -96,7 +96,7 @@ func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) 
 	if q.AtMs != 0 {
 		when.Time = time.UnixMilli(q.AtMs)
 	}
-	place := archive.Place{FS: s.o.FS, Backups: s.o.Archive, Store: s.o.Store, Upto: view.LastZxid(), Tree: view.Tree}
+	place := archive.Place{FS: s.o.FS, Backups: s.o.Archive, Store: s.o.Store, Upto: view.LastZxid(), Tree: view.Tree, Keys: s.o.Keys}
 	state, err := archive.TreeAt(ctx, place, when, nil)
 	if err != nil {
 		return nil, problem(http.StatusNotFound, err)

@@ -73,6 +73,7 @@ func Assess(q Question, answers []Answer) *Report {
 	a.stages()
 	a.otherServers()
 	a.backups()
+	a.backupKeys()
 	a.clocks()
 	a.security()
 	a.conclude()

@@ -205,6 +205,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	f.PurgeOff = env.Config.Purge.Interval <= 0
 	f.Stages, _ = c.stages()
 	f.Keeper, f.Backup, f.Security = c.keeper(), c.backup(), security
+	f.BackupKeys = c.env.BackupKeys.IDs()
 	if _, member := env.Ensemble(); member {
 		f.ID, f.ExpectedVoters = env.Members.Self(), c.ExpectedVoters()
 	} else {

@@ -107,6 +107,9 @@ type Facts struct {
 	Backup       Backup        `json:"backup"`
 	Security     *Security     `json:"security"` // null if unknown, as when it runs an earlier release
 
+	// BackupKeys identifies the keys in its backup.keyFile. The first one encrypts.
+	BackupKeys []string `json:"backup_keys,omitempty"`
+
 	// LongestPauseMs is an upper bound for the recent pauses of the process, or 0 if it reports none.
 	LongestPauseMs int64 `json:"longest_pause_ms,omitempty"`
 

@@ -63,6 +63,8 @@ const (
 	syncFailing     = "sync_failing"
 	clocksDiffer    = "clocks_differ"
 	notRestored     = "backup_not_restored"
+	keyMissing      = "backup_key_missing"
+	notEncrypted    = "backup_not_encrypted"
 )
 
 const (

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
@@ -26,6 +27,8 @@ type Source struct {
 	Progress func(bytes int64) // called while a pipe or gzip file is copied; may be nil
 	// Truncated, if it is not nil, is called for gzip data that ends early. The part before the cut is then accepted.
 	Truncated func()
+	// Keys decrypts a backup or a log segment in Open. It may be nil.
+	Keys *encryption.Keys
 }
 
 // stream is an open Source that can be read once.
@@ -131,7 +134,7 @@ func (s Source) Stream(ctx context.Context, read func(io.Reader)) error {
 // Input is an open file that can be read repeatedly.
 type Input struct {
 	Name    string // for messages
-	Spooled bool   // the contents are a temporary copy of a pipe or a gzip file
+	Spooled bool   // the contents are not those of the named file: they come from a pipe, or are decompressed or decrypted
 	file    interface {
 		io.ReaderAt
 		io.WriteCloser
@@ -139,9 +142,22 @@ type Input struct {
 	size int64
 }
 
-// Open opens a file or pipe of the given format, and decompresses it if it is gzip data. It fails if the input is empty or has another
-// format. The caller must close the Input.
+// Open opens a file or pipe of the given format, and decompresses and decrypts it if necessary. It fails if the input is empty or has
+// another format. The caller must close the Input.
 func (s Source) Open(ctx context.Context, want Kind) (*Input, error) {
+	in, err := s.openStored(ctx, want)
+	if err != nil {
+		return nil, err
+	}
+	if err := in.decrypt(s.Keys, want); err != nil {
+		in.Close()
+		return nil, err
+	}
+	return in, nil
+}
+
+// openStored is Open without the decryption, so a temporary copy never holds decrypted data.
+func (s Source) openStored(ctx context.Context, want Kind) (*Input, error) {
 	if s3url.Is(s.Name) {
 		return s.openObject(ctx, want)
 	}
@@ -241,7 +257,7 @@ func (s *stream) spoolFailed(err error) error {
 	return fmt.Errorf("copy %s to a temporary file: %w; set TMPDIR to a writable directory with enough free space", s.name, err)
 }
 
-// Size returns the number of bytes after decompression.
+// Size returns the number of bytes after decompression and decryption.
 func (in *Input) Size() int64 { return in.size }
 
 // Close releases the file, and frees the disk space of a temporary copy. It may be called more than once.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 )
 
 // Kind is a file format. Its value is the name that errors use for it.
@@ -22,6 +23,8 @@ const (
 	PNG      Kind = "a PNG image"
 	Text     Kind = "a text file"
 	Gzip     Kind = "a gzip file"
+	// Encrypted is a file in the format of age. Source.Open decrypts it if a backup or a log is wanted.
+	Encrypted Kind = "an encrypted file"
 
 	unknown Kind = "a file of unknown format"
 )
@@ -41,6 +44,7 @@ var signatures = []struct {
 	{0, "TRPESNP\n", Snapshot, "read it with troupe snapshot dump"},
 	{0, "TRPELOG\n", Log, "read it with troupe log dump"},
 	{0, `{"format":"troupe-export/`, Export, "read it with troupe cli import"},
+	{0, encryption.Magic, Encrypted, "pipe it through age -d"},
 	{0, "ZKSN", "a ZooKeeper snapshot", "pass its data directory to troupe import"},
 	{0, "ZKLG", "a ZooKeeper transaction log", "pass its data directory to troupe import"},
 	{0, gzipMagic, Gzip, "it is compressed twice, so pipe it through zcat"},
@@ -79,7 +83,7 @@ func checkKind(name string, head []byte, want Kind, strict bool) error {
 	switch {
 	case len(head) == 0 && keeper == nil:
 		return fmt.Errorf("%s is %w: expected %s", name, ErrEmpty, want)
-	case got == want && hint != "":
+	case (got == want && hint != "") || (got == Encrypted && (want == Backup || want == Log)):
 		return nil
 	case keeper != nil:
 		return keeper

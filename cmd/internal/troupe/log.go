@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -74,6 +75,7 @@ func newLogDumpCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
 	}
 	f.where.add(c)
+	backupkey.AddFlag(c)
 	f.style.add(c)
 	f.filter.add(c)
 	c.Flags().IntVar(&f.tail, "tail", 0, "print only the last `N` matching transactions")
@@ -117,6 +119,7 @@ func newLogCheckCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
 	}
 	f.where.add(c)
+	backupkey.AddFlag(c)
 	c.Flags().BoolVar(&f.utc, "utc", false, "print times in UTC instead of local time")
 	c.Flags().StringVar(&f.cut, "cut", "", "truncate the log at `FILE@OFFSET`")
 	c.Flags().BoolVar(&f.yes, "yes", false, "with --cut: do not ask for confirmation")

@@ -12,21 +12,32 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // openStored returns the file system and the name under which a log or snapshot argument is read. A directory or a plain file is read
-// in place, because a server may be writing it. A pipe or a gzip file is read from a temporary copy, which done releases.
-func openStored(ctx context.Context, cmd *cobra.Command, name string, kind userfile.Kind) (_ disk.FS, _ string, done func(), _ error) {
+// in place, because a server may be writing it. A pipe or a gzip file is read from a temporary copy, which done releases. Encrypted log
+// segments are decrypted.
+func openStored(ctx context.Context, cmd *cobra.Command, name string, kind userfile.Kind) (_ disk.FS, _ string, done func(), err error) {
+	var keys *encryption.Keys
+	if kind == userfile.Log {
+		if keys, err = backupkey.Load(cmd); err != nil {
+			return nil, "", nil, err
+		}
+	}
 	info, err := os.Stat(name)
 	if name != "-" && (err != nil || info.IsDir() || info.Mode().IsRegular() && info.Size() == 0) { // an empty file is damage
-		return disk.OSFS{}, name, func() {}, nil
+		return keys.FS(disk.OSFS{}), name, func() {}, nil
 	}
 	p := screen.ProgressFor(cmd.ErrOrStderr(), 0)
 	defer p.Done()
-	source := userfile.Source{Name: name, Stdin: cmd.InOrStdin(), Progress: func(n int64) { p.Show("reading: %s", messages.FormatSize(n)) }}
+	source := userfile.Source{
+		Name: name, Stdin: cmd.InOrStdin(), Keys: keys, Progress: func(n int64) { p.Show("reading: %s", messages.FormatSize(n)) },
+	}
 	in, err := source.Open(ctx, kind)
 	if err != nil {
 		return nil, "", nil, err
@@ -35,7 +46,7 @@ func openStored(ctx context.Context, cmd *cobra.Command, name string, kind userf
 		in.Close()
 		return disk.OSFS{}, name, func() {}, nil
 	}
-	name = path.Clean(in.Name)
+	name = strings.TrimSuffix(path.Clean(in.Name), encryption.Suffix)
 	if kind == userfile.Log && !strings.HasPrefix(path.Base(name), "log.0") {
 		// A segment is read under the name of its first zxid, which is also in its header (persistence/FORMAT.md).
 		const firstZxidOffset = 24

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,18 +15,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
-// openInput opens the backup that an argument names: a file, an s3:// URL, a pipe or "-", plain or compressed with gzip.
-func openInput(ctx context.Context, cmd *cobra.Command, name string) (*userfile.Input, error) {
+// openInput opens the backup that an argument names: a file, an s3:// URL, a pipe or "-", which may be compressed with gzip or encrypted.
+func openInput(ctx context.Context, cmd *cobra.Command, keys *encryption.Keys, name string) (*userfile.Input, error) {
 	if err := checkLocation(name); err != nil {
 		return nil, err
 	}
 	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
-	source := userfile.Source{Name: name, Stdin: cmd.InOrStdin(), Progress: func(n int64) { p.Show("reading: %s", messages.FormatSize(n)) }}
+	source := userfile.Source{
+		Name: name, Stdin: cmd.InOrStdin(), Keys: keys, Progress: func(n int64) { p.Show("reading: %s", messages.FormatSize(n)) },
+	}
 	in, err := source.Open(ctx, userfile.Backup)
 	if err != nil && ctx.Err() != nil {
 		return nil, operate.Interrupted
@@ -49,7 +51,7 @@ func checkNotKeeper(fsys disk.FS, name string) error {
 		return nil
 	}
 	names, _ := fsys.ReadDir(name) // empty unless it is a directory
-	if slices.ContainsFunc(names, func(file string) bool { return strings.HasSuffix(file, archive.Suffix) }) {
+	if slices.ContainsFunc(names, archive.IsBackup) {
 		return nil
 	}
 	if slices.Contains(names, "version-2") && !slices.Contains(names, "troupe") {

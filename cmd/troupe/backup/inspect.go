@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
@@ -17,7 +18,7 @@ import (
 )
 
 const inspectLong = `Reads a whole backup, verifies it by building its tree in memory, and prints a summary. No server is contacted.
-FILE may be an s3:// URL, a pipe or "-" (standard input), and may be compressed with gzip.
+FILE may be an s3:// URL, a pipe or "-" (standard input), and may be compressed with gzip or encrypted.
 
 Exit codes: 0 the backup is intact; 1 it is damaged or cannot be read; 2 usage error.`
 
@@ -45,11 +46,16 @@ func newInspect() *cobra.Command {
 		RunE:    func(cmd *cobra.Command, args []string) error { return inspect(cmd, flags, args[0]) },
 	}
 	c.Flags().BoolVar(&flags.JSON, "json", false, "print the result as JSON")
+	backupkey.AddFlag(c)
 	return c
 }
 
 func loadTree(ctx context.Context, cmd *cobra.Command, file string) (*tree.Tree, backup.Info, error) {
-	in, err := openInput(ctx, cmd, file)
+	keys, err := backupkey.Load(cmd)
+	if err != nil {
+		return nil, backup.Info{}, err
+	}
+	in, err := openInput(ctx, cmd, keys, file)
 	if err != nil {
 		return nil, backup.Info{}, err
 	}

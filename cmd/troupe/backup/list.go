@@ -2,18 +2,19 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
 	"path"
 	"strconv"
-	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/admincall"
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -29,7 +30,7 @@ Only the header of each backup is read; "troupe backup inspect FILE" verifies a 
 bytes of each log file, so damage inside a file shows only in "troupe log check DIRECTORY" and in
 "troupe backup restore --at TIME --dry-run". --quick omits the range.
 
-Exit codes: 0 listed; 1 the directory cannot be read or the request failed; 2 usage error.`
+Exit codes: 0 listed; 1 the directory cannot be read, a key is missing, or the request failed; 2 usage error.`
 
 func newList() *cobra.Command {
 	var flags *operate.Flags
@@ -52,12 +53,16 @@ func newList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return flags.Print(cmd, catalog, func(w io.Writer) { writeCatalog(w, catalog) })
+			if err := flags.Print(cmd, catalog, func(w io.Writer) { writeCatalog(w, catalog) }); err != nil || !catalog.KeyMissing {
+				return err
+			}
+			return errors.New("the list is incomplete, because the key for some files is missing; see troupe help encrypt-backups")
 		},
 	}
 	flags = operate.Add(c, false)
 	c.Flags().BoolVar(&quick, "quick", false, "do not read the transaction logs to determine the range of point-in-time restore")
 	addEnsembleFlag(c, &ensemble)
+	backupkey.AddFlag(c)
 	return c
 }
 
@@ -78,7 +83,7 @@ func catalogSource(
 	if err := checkLocation(args[0]); err != nil {
 		return nil, err
 	}
-	directory := !strings.HasSuffix(args[0], archive.Suffix)
+	directory := !archive.IsBackup(args[0])
 	fsys := bucket.MountForReading(ctx, disk.OSFS{}, args[0])
 	if !bucket.IsURL(args[0]) {
 		stat, err := fsys.Stat(args[0])
@@ -94,9 +99,10 @@ func catalogSource(
 		return nil, operate.UsageError{Err: fmt.Errorf("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
 			shellQuote(args[0]))}
 	}
+	keys, err := backupkey.Load(cmd)
 	return func() (*archive.Catalog, error) {
-		return archive.Place{FS: disk.OSFS{}, Backups: args[0], Ensemble: ensemble}.Catalog(ctx, withRanges)
-	}, nil
+		return archive.Place{FS: disk.OSFS{}, Backups: args[0], Ensemble: ensemble, Keys: keys}.Catalog(ctx, withRanges)
+	}, err
 }
 
 func writeCatalog(w io.Writer, c *archive.Catalog) {
@@ -107,6 +113,8 @@ func writeCatalog(w io.Writer, c *archive.Catalog) {
 	switch {
 	case c.Dir == "":
 		fmt.Fprintln(w, "no backups are scheduled: set backup.dir in zoo.cfg (see troupe help backup-and-restore)")
+	case len(c.Backups) == 0 && c.KeyMissing:
+		fmt.Fprintf(w, "no readable backups in %s\n", where)
 	case len(c.Backups) == 0:
 		fmt.Fprintf(w, "no backups in %s\n", where)
 	default:
@@ -117,7 +125,7 @@ func writeCatalog(w io.Writer, c *archive.Catalog) {
 	}
 	if len(c.Ranges) > 0 {
 		fmt.Fprintln(w, "\npoint-in-time restore (troupe backup restore --at) covers:")
-	} else if c.Ranges != nil {
+	} else if c.Ranges != nil && !c.KeyMissing {
 		fmt.Fprintln(w, "\npoint-in-time restore is not possible: it needs a complete backup or a snapshot to start from")
 	}
 	for _, r := range c.Ranges {

@@ -16,9 +16,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/restore"
 )
@@ -31,8 +33,9 @@ leader then saves the current data and replaces it. Data, ACLs and timestamps co
 continue above any value that clients have seen. All sessions expire. If a member is unreachable, new sessions and this command wait until
 the old sessions have timed out. The ensemble's membership does not change.
 
-FILE may be an s3:// URL, a pipe or "-" (standard input, which requires --yes or --dry-run), and may be compressed with gzip. If this
-machine has no such file, FILE may be a name that "troupe backup list" shows; the ensemble then reads it from its backup.dir.
+FILE may be an s3:// URL, a pipe or "-" (standard input, which requires --yes or --dry-run), and may be compressed with gzip or
+encrypted. If this machine has no such file, FILE may be a name that "troupe backup list" shows; the ensemble then reads it from its
+backup.dir, with its own keys.
 
 DIRECTORY is a backup directory or s3://BUCKET/PREFIX, possibly of another ensemble. The command rebuilds the newest state from the backups
 and archived logs there, or the state that --at selects.
@@ -93,6 +96,7 @@ func newRestore() *cobra.Command {
 		"0x100000005")
 	c.Flags().StringVar(&f.path, "path", "", "restore only the subtree at this path")
 	addEnsembleFlag(c, &f.from)
+	backupkey.AddFlag(c)
 	return c
 }
 
@@ -102,6 +106,7 @@ type restoreRun struct {
 	cmd     *cobra.Command
 	port    *adminport.Port
 	file    string            // the argument; "" if there is none
+	keys    *encryption.Keys  // decrypt the files that this machine reads; may be nil
 	query   url.Values        // selects a point in time or a backup in the ensemble's backup.dir
 	input   *io.SectionReader // the backup to send; nil if query selects the state
 	close   func()            // releases input

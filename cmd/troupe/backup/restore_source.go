@@ -12,12 +12,14 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -26,7 +28,11 @@ func (r *restoreRun) selectSource(ctx context.Context, args []string) (err error
 	when, directory := archive.Latest(), false
 	if len(args) > 0 {
 		r.file = args[0]
-		if directory, err = isDirectory(ctx, r.file); err != nil {
+		directory, err = isDirectory(ctx, r.file)
+		if err == nil {
+			r.keys, err = backupkey.Load(r.cmd)
+		}
+		if err != nil {
 			return fmt.Errorf("nothing was restored: %w", err)
 		}
 	}
@@ -60,9 +66,9 @@ func (r *restoreRun) selectSource(ctx context.Context, args []string) (err error
 
 // openFile opens the backup that the argument names. If this machine cannot open it, the ensemble may have it.
 func (r *restoreRun) openFile(ctx context.Context) error {
-	in, err := openInput(ctx, r.cmd, r.file)
+	in, err := openInput(ctx, r.cmd, r.keys, r.file)
 	unreachable := errors.Is(err, fs.ErrNotExist) || err != nil && bucket.IsURL(r.file)
-	if unreachable && ctx.Err() == nil && strings.HasSuffix(r.file, archive.Suffix) {
+	if unreachable && ctx.Err() == nil && archive.IsBackup(r.file) {
 		return r.selectListed(ctx, err)
 	}
 	if err != nil {
@@ -111,7 +117,7 @@ func (r *restoreRun) rebuild(ctx context.Context, when archive.When) error {
 	}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
-	state, err := archive.TreeAt(ctx, archive.Place{FS: disk.OSFS{}, Backups: r.file, Ensemble: r.flags.from}, when,
+	state, err := archive.TreeAt(ctx, archive.Place{FS: disk.OSFS{}, Backups: r.file, Ensemble: r.flags.from, Keys: r.keys}, when,
 		func(at persistence.Progress) {
 			if at.Total > 0 {
 				showBytes(p, "reading", at.Done, at.Total)
@@ -124,7 +130,7 @@ func (r *restoreRun) rebuild(ctx context.Context, when archive.When) error {
 		return operate.Interrupted
 	case errors.Is(err, archive.ErrShared):
 		return fmt.Errorf("%w: select one with --from-ensemble ID", err)
-	case errors.Is(err, archive.ErrIncomplete):
+	case errors.Is(err, archive.ErrIncomplete) && !errors.Is(err, encryption.ErrKey):
 		return fmt.Errorf("%w; to give up the later transactions, pass that zxid as --at", err)
 	case err != nil:
 		return fmt.Errorf("%s: %w", r.file, err)

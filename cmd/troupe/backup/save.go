@@ -11,14 +11,17 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
@@ -33,6 +36,8 @@ directory. If FILE is "-" (standard output) or a pipe, the backup is written to 
 FILE may be an s3:// URL: the backup is then streamed to the bucket with this machine's AWS credentials, and read back. A URL that ends
 with a slash is a directory. If only the reading fails, an existing object has already been replaced. See troupe help object-storage.
 
+With a key file, the backup is encrypted with its first key, and the name of a file or an object must end in .age.
+
 An existing FILE is replaced only if it is an earlier backup of the same ensemble and is not write-protected, or with --overwrite.
 
 The backup is saved only if a quorum confirms that it contains every write acknowledged before the command started. If the quorum is
@@ -44,8 +49,9 @@ Exit codes: 0 saved; 1 not saved; 2 usage error.`
 type saveRun struct {
 	flags                      *operate.Flags
 	allowIncomplete, overwrite bool
-	saved                      *backup.Info // nil until the header of the new backup is known
-	uploaded                   bool         // the object is in the bucket, even if it has not been read back
+	keys                       *encryption.Keys // nil for a plain backup
+	saved                      *backup.Info     // nil until the header of the new backup is known
+	uploaded                   bool             // the object is in the bucket, even if it has not been read back
 }
 
 func newSave() *cobra.Command {
@@ -75,6 +81,7 @@ func newSave() *cobra.Command {
 	s.flags = operate.Add(c, false)
 	c.Flags().BoolVar(&s.overwrite, "overwrite", false, "replace FILE whatever it contains")
 	c.Flags().BoolVar(&s.allowIncomplete, "allow-incomplete", false, "without a quorum, save this member's possibly incomplete data")
+	backupkey.AddFlag(c)
 	return c
 }
 
@@ -84,6 +91,9 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 			"with | or >")}
 	}
 	directory, err := isDirectory(ctx, file)
+	if err == nil {
+		s.keys, err = backupkey.Load(cmd)
+	}
 	if err == nil && !directory {
 		err = s.check(ctx, cmd, file)
 	}
@@ -110,14 +120,16 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 	defer p.Done()
 	in := &stream{body: resp.Body, total: resp.ContentLength, p: p}
 	if directory {
-		if file, err = destination(ctx, file, resp); err != nil {
+		if file, err = s.destination(ctx, file, resp); err != nil {
 			return err
 		}
 	}
 	write := func(w io.Writer) error {
-		_, err := io.Copy(w, in)
-		p.Done()
-		return err
+		defer p.Done()
+		return s.keys.Write(w, func(w io.Writer) error {
+			_, err := io.Copy(w, in)
+			return err
+		})
 	}
 	switch {
 	case userfile.IsStdout(file):
@@ -129,7 +141,7 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 			return fmt.Errorf("the backup was uploaded but not verified: %w; save it again, or run troupe backup inspect %s", err, shellQuote(file))
 		}
 	default:
-		err = s.target(cmd, file).Write(ctx, write)
+		err = s.target(ctx, cmd, file).Write(ctx, write)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was saved: %w", err)
@@ -147,10 +159,17 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 
 // check returns an error if the destination cannot be written or must not be replaced, so that the server takes no backup in vain.
 func (s *saveRun) check(ctx context.Context, cmd *cobra.Command, file string) (err error) {
+	switch encrypted := strings.HasSuffix(file, encryption.Suffix); {
+	case encrypted && s.keys == nil:
+		return operate.UsageError{Err: fmt.Errorf("%s is the name of an encrypted backup, but no key file is set: pass --key-file", file)}
+	case !encrypted && s.keys != nil && !userfile.IsStdout(file) && !userfile.IsStream(file):
+		return operate.UsageError{Err: fmt.Errorf("a key file is set, so the name must end in .age: specify %s, or pass --key-file= to save "+
+			"the backup unencrypted", shellQuote(s.keys.Name(file)))}
+	}
 	if bucket.IsURL(file) {
 		_, err = s.checkObject(ctx, cmd, file)
 	} else if !userfile.IsStdout(file) {
-		err = s.target(cmd, file).Check()
+		err = s.target(ctx, cmd, file).Check()
 	}
 	return err
 }
@@ -168,7 +187,7 @@ func (s *saveRun) checkObject(ctx context.Context, cmd *cobra.Command, url strin
 	if size, err := f.Size(); err != nil || size == 0 || s.overwrite {
 		return size > 0, err
 	}
-	t := s.target(cmd, url)
+	t := s.target(ctx, cmd, url)
 	if err := t.Supersedes(f); err != nil {
 		return true, fmt.Errorf("%s already exists and %w; %s", url, err, t.Remedy)
 	}
@@ -178,7 +197,8 @@ func (s *saveRun) checkObject(ctx context.Context, cmd *cobra.Command, url strin
 // upload streams the backup to a bucket.
 func (s *saveRun) upload(ctx context.Context, cmd *cobra.Command, url string, in *stream) error {
 	replaces := false
-	info, err := bucket.SaveBackup(bucket.Mount(ctx, disk.OSFS{}, url), url, in, in.total, func(next backup.Info) (err error) {
+	fsys := bucket.Mount(ctx, disk.OSFS{}, url)
+	info, err := bucket.SaveEncryptedBackup(fsys, s.keys, url, in, in.total, func(next backup.Info) (err error) {
 		s.saved = &next
 		replaces, err = s.checkObject(ctx, cmd, url)
 		return err
@@ -194,17 +214,34 @@ func (s *saveRun) upload(ctx context.Context, cmd *cobra.Command, url string, in
 	return nil
 }
 
-func (s *saveRun) target(cmd *cobra.Command, file string) userfile.Target {
+func (s *saveRun) target(ctx context.Context, cmd *cobra.Command, file string) userfile.Target {
 	t := userfile.Target{
 		Name: file, Kind: userfile.Backup, Mode: 0o640, Existing: userfile.Refresh,
 		Remedy: "specify another file, or pass --overwrite to replace it",
 		Notify: func(text string) { fmt.Fprintln(cmd.ErrOrStderr(), messages.Printable(text)) },
 		Verify: func(temp string) error {
-			info, err := backup.Verify(disk.OSFS{}, temp)
+			in, err := userfile.Source{Name: temp, Keys: s.keys}.Open(ctx, userfile.Backup)
+			if err != nil {
+				return err
+			}
+			defer in.Close()
+			r, err := backup.OpenSource(in.Reader(ctx), temp)
+			if err != nil {
+				return err
+			}
+			info, err := r.Verify(temp)
 			s.saved = &info
 			return err
 		},
 		Supersedes: func(previous io.Reader) error {
+			if s.keys != nil {
+				plain, err := s.keys.FS(bucket.Mount(ctx, disk.OSFS{}, file)).Open(file)
+				if err != nil {
+					return fmt.Errorf("its origin cannot be determined (%w)", err)
+				}
+				defer plain.Close()
+				previous = plain
+			}
 			info, _, err := backup.ReadHead(previous, file)
 			switch {
 			case err != nil:
@@ -214,6 +251,9 @@ func (s *saveRun) target(cmd *cobra.Command, file string) userfile.Target {
 			}
 			return checkSuperseded(info, *s.saved)
 		},
+	}
+	if s.keys != nil {
+		t.Kind = userfile.Encrypted
 	}
 	if s.overwrite {
 		t.Existing = userfile.Overwrite
@@ -235,7 +275,7 @@ func checkSuperseded(previous, next backup.Info) error {
 }
 
 // destination returns the path to save to in a directory, with the file name that the server suggests.
-func destination(ctx context.Context, file string, resp *http.Response) (string, error) {
+func (s *saveRun) destination(ctx context.Context, file string, resp *http.Response) (string, error) {
 	join := func(name string) string { return filepath.Join(file, name) }
 	if bucket.IsURL(file) {
 		join = func(name string) string { return bucket.Join(file, name) }
@@ -245,18 +285,19 @@ func destination(ctx context.Context, file string, resp *http.Response) (string,
 	if err != nil || name == "." || name == string(filepath.Separator) {
 		return "", fmt.Errorf("%s is a directory, and the server did not suggest a name for the backup: specify a file", file)
 	}
+	name = s.keys.Name(name)
 	// Backups of two ensembles can get the same name if they have the same zxid and are saved in the same second.
-	if id := resp.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(ctx, join(name), id) {
+	if id := resp.Header.Get("Troupe-Ensemble"); id != "" && s.ofAnotherEnsemble(ctx, join(name), id) {
 		name = filepath.Base(id) + "-" + name
 	}
 	return join(name), nil
 }
 
 // ofAnotherEnsemble reports whether a file is a backup with a different ensemble id.
-func ofAnotherEnsemble(ctx context.Context, file, id string) bool {
-	in, err := backup.Open(bucket.Mount(ctx, disk.OSFS{}, file), file)
+func (s *saveRun) ofAnotherEnsemble(ctx context.Context, file, id string) bool {
+	in, err := backup.Open(s.keys.FS(bucket.Mount(ctx, disk.OSFS{}, file)), file)
 	if err != nil {
-		return false
+		return errors.Is(err, encryption.ErrKey)
 	}
 	defer in.Close()
 	return in.Info().Ensemble.String() != id

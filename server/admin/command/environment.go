@@ -28,6 +28,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/config"
@@ -81,6 +82,8 @@ type Environment struct {
 	Clients *clients.Service
 	// Backups makes backups of the ensemble.
 	Backups *backup.Service
+	// BackupKeys holds the keys of backup.keyFile, or is nil if that is not set.
+	BackupKeys *encryption.Keys
 	// Restores restores them.
 	Restores *restore.Service
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
@@ -22,6 +23,8 @@ type Catalog struct {
 	Backups  []Entry           `json:"backups"`            // of all ensembles, oldest first
 	Ranges   []Range           `json:"ranges"`             // oldest first; null if they were not determined
 	Problems []string          `json:"problems"`           // unreadable files, and the reason why Ranges is null
+	// KeyMissing reports that one of the Problems is a file of the ensemble that no key decrypts.
+	KeyMissing bool `json:"key_missing,omitempty"`
 }
 
 // Entry describes a backup file by its header.
@@ -51,11 +54,12 @@ func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
 	p.FS = bucket.MountForReading(ctx, p.FS, p.Backups)
 	c := &Catalog{Dir: p.Backups, Backups: []Entry{}, Problems: []string{}}
 	if p.Store != nil && p.Store.EnsembleID() != 0 {
-		c.Ensemble = p.Store.EnsembleID().String()
+		p.Ensemble = p.Store.EnsembleID()
+		c.Ensemble = p.Ensemble.String()
 	}
 	var cache lineage.Cache
 	if p.Backups != "" {
-		files, unreadable, err := cache.Backups(p.FS, p.Backups)
+		files, unreadable, err := cache.Backups(p.FS, p.Keys, p.Backups)
 		if err != nil {
 			return nil, err
 		}
@@ -66,6 +70,7 @@ func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
 		for _, err := range unreadable {
 			c.Problems = append(c.Problems, err.Error())
 		}
+		c.KeyMissing = len(cache.Locked(p.Ensemble, p.Store == nil)) > 0
 	}
 	if withRanges {
 		var err error
@@ -95,9 +100,14 @@ func (p Place) ranges(ctx context.Context, cache *lineage.Cache, c *Catalog) ([]
 	if err != nil {
 		return nil, err
 	}
+	locked := false
 	for _, err := range line.UnreadableSegments(0) {
-		c.Problems = append(c.Problems, err.Error())
+		if !locked || !errors.Is(err, encryption.ErrKey) { // one line suffices for a missing key
+			c.Problems = append(c.Problems, err.Error())
+		}
+		locked = locked || errors.Is(err, encryption.ErrKey)
 	}
+	c.KeyMissing = c.KeyMissing || locked
 	w := &walker{place: p, line: line, log: line.Cursor()}
 	defer w.log.Close()
 	ranges := []Range{}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"io/fs"
 	"path"
@@ -12,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
@@ -51,7 +51,7 @@ const (
 // purged before its upload starts, Copy uploads no later one until a new backup has bridged the gap. Every server can thus tell from the
 // end of the archive that a backup is needed.
 //
-// Copy also archives the committed part of the unfinished segment, which later calls extend in a directory and replace in a bucket.
+// Copy also archives the committed part of the unfinished segment. Later calls extend a plain copy in a directory, and replace any other.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	p = p.mounted()
 	if !bucket.IsURL(p.Backups) {
@@ -68,12 +68,13 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	if h.Detached() {
 		c.reportGap(to, p.Upto)
 	}
+	reach := cmp.Or(h.Reach(), lineage.Unlimited) // this server fills a gap in the copies of another
 	for _, l := range h.Archived {
 		if l.Dir == to || l.Dir == to+currentSuffix || len(l.Segments) == 0 {
 			continue
 		}
 		if end := l.Last(len(l.Segments) - 1); h.Usable(l, end) {
-			after = max(after, end)
+			after = max(after, min(end, reach))
 		}
 	}
 	own := h.Own
@@ -82,7 +83,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		if next <= after+1 || next > p.Upto || !h.Usable(own, own.Last(i)) {
 			continue
 		}
-		if err := c.admit(p.FS, own.Segments[i], own.Last(i), to); err != nil {
+		if err := c.admit(p.Keys.FS(p.FS), own.Segments[i], own.Last(i), to); err != nil {
 			return copied, err
 		}
 		done, err := copySegment(p, own.Segments[i], to, 0)
@@ -165,11 +166,12 @@ func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messa
 var errPurged = errors.New("the segment was purged after the scan")
 
 // copySegment copies a segment into the directory to, unless it is there already. A size other than 0 selects only the start of the
-// segment. It completes a partial copy that is shorter. A damaged segment is reported to the store and is not copied.
+// segment. It completes a partial copy that is shorter. A damaged segment is reported to the store and is not copied. A copy that no key
+// decrypts is left alone.
 func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied bool, err error) {
 	fsys, name := p.FS, bucket.Join(to, path.Base(s.Path))
-	existing, err := fsys.Stat(name)
-	if err == nil && size == 0 && !bucket.IsURL(name) {
+	existing, err := p.Keys.FS(fsys).Stat(name)
+	if (err == nil && size == 0 && !bucket.IsURL(name)) || errors.Is(err, encryption.ErrKey) {
 		return false, nil
 	}
 	in, err := fsys.Open(s.Path)
@@ -184,8 +186,9 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	if whole {
 		size, err = in.Size()
 	}
-	// In a directory, a crash can leave a copy that has the right size and a hole.
-	if err != nil || existing.Size > size || (existing.Size == size && bucket.IsURL(name)) {
+	// A crash can leave an extended copy that has the right size and a hole.
+	extends := !bucket.IsURL(name) && p.Keys == nil
+	if err != nil || existing.Size > size || (existing.Size == size && !extends) {
 		return false, err
 	}
 	if whole { // the caller has read the records of a partial segment
@@ -193,91 +196,25 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 			return false, fmt.Errorf("copy log file: %w", err)
 		}
 	}
-	if bucket.IsURL(name) {
-		return true, upload(fsys, io.LimitReader(in, size), size, name)
-	}
 	// If the copy cannot be extended, it is replaced. That repairs damage, and also works on a share that cannot append.
 	source := txnlog.Segment{Path: s.Path, First: uint64(s.First)}
-	if existing.Size > 0 && size-existing.Size <= maxAppendBytes && txnlog.ExtendCopy(fsys, source, size, name) == nil {
+	if extends && existing.Size > 0 && size-existing.Size <= maxAppendBytes && txnlog.ExtendCopy(fsys, source, size, name) == nil {
 		return true, nil
 	}
-	err = copyFile(fsys, io.LimitReader(in, size), name)
-	if err == nil && whole {
-		err = disk.RemoveIfExists(fsys, path.Join(to+currentSuffix, path.Base(name)))
+	if bucket.IsURL(name) {
+		err = p.upload(io.LimitReader(in, size), size, p.Keys.Name(name))
+	} else {
+		err = p.copyFile(io.LimitReader(in, size), p.Keys.Name(name))
+	}
+	if err == nil && p.Keys != nil && existing.Size > 0 {
+		if _, plainErr := fsys.Stat(name); plainErr == nil { // the start of the segment was archived without the key
+			err = disk.RemoveIfExists(fsys, name)
+		}
+	}
+	if err == nil && whole && !bucket.IsURL(name) {
+		err = disk.RemoveIfExists(p.Keys.FS(fsys), path.Join(to+currentSuffix, path.Base(name)))
 	}
 	return true, err
-}
-
-// upload copies a file to a bucket and verifies the object by reading it back. It keeps an object that cannot be read, or that still
-// appears with another size, because that object has replaced the only copy of earlier transactions.
-func upload(fsys disk.FS, in io.Reader, size int64, to string) error {
-	var sum uint32
-	if err := bucket.Put(fsys, to, size, func(w io.Writer) (err error) {
-		sum, err = transfer(w, in)
-		return err
-	}); err != nil {
-		return err
-	}
-	if err := compare(fsys, to, sum); err != nil {
-		if differs := (differsError{}); errors.As(err, &differs) && differs.size == size {
-			disk.Discard(fsys, nil, to)
-		}
-		return fmt.Errorf("verify %s: %w", to, err)
-	}
-	return nil
-}
-
-// copyFile makes a durable copy and verifies it by reading it back.
-func copyFile(fsys disk.FS, in io.Reader, to string) error {
-	if err := disk.MkdirDurable(fsys, path.Dir(to)); err != nil {
-		return err
-	}
-	temp := to + disk.TempSuffix
-	out, err := disk.CreateFresh(fsys, temp)
-	if err != nil {
-		return err
-	}
-	sum, err := transfer(&disk.SteadyWriter{File: out}, in)
-	if err == nil {
-		err = out.Sync()
-	}
-	if err = errors.Join(err, out.Close()); err == nil {
-		err = compare(fsys, temp, sum)
-	}
-	if err == nil {
-		err = disk.Publish(fsys, temp, to)
-	}
-	if err != nil {
-		disk.Discard(fsys, nil, temp)
-		return fmt.Errorf("copy log file to %s: %w", to, err)
-	}
-	return nil
-}
-
-// transfer copies the data and returns its CRC-32C checksum.
-func transfer(to io.Writer, from io.Reader) (uint32, error) {
-	sum := crc32.New(disk.Castagnoli)
-	_, err := io.CopyBuffer(struct{ io.Writer }{io.MultiWriter(to, sum)}, struct{ io.Reader }{from}, make([]byte, 256<<10))
-	return sum.Sum32(), err
-}
-
-// differsError means that a copy of this size has the wrong checksum.
-type differsError struct{ size int64 }
-
-func (differsError) Error() string { return "the data read back differs from the data written" }
-
-func compare(fsys disk.FS, name string, want uint32) error {
-	f, err := fsys.Open(name)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	got, err := transfer(io.Discard, f)
-	if err == nil && got != want {
-		size, sizeErr := f.Size()
-		err = cmp.Or(sizeErr, error(differsError{size}))
-	}
-	return err
 }
 
 // RemoveLog is Place.RemoveLog for a directory that only one ensemble uses.
@@ -286,19 +223,22 @@ func RemoveLog(fsys disk.FS, backups string, upto messages.Zxid) (removed int, e
 }
 
 // RemoveLog removes archived log segments that end at or before upto, the zxid of the oldest remaining backup. It keeps the files of
-// other ensembles and of abandoned branches.
+// other ensembles and of abandoned branches, and those that follow a backup which no key decrypts.
 func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
 	p = p.mounted()
 	h, err := p.open(nil)
 	if err != nil {
 		return 0, err
 	}
+	for _, locked := range h.LockedBackups() {
+		upto = min(upto, locked.Info.Zxid)
+	}
 	for _, l := range h.Archived {
 		for i, s := range l.Segments {
 			if last := l.Last(i); last == 0 || last > upto || !h.Usable(l, last) {
 				continue
 			}
-			if err := disk.RemoveIfExists(p.FS, s.Path); err != nil {
+			if err := disk.RemoveIfExists(p.Keys.FS(p.FS), s.Path); err != nil {
 				return removed, fmt.Errorf("remove an old log file: %w", err)
 			}
 			removed++

@@ -16,7 +16,7 @@ type Index struct {
 // List returns the backups of all ensembles in a directory, sorted by zxid. unreadable has an error for each file that has the backup
 // suffix but cannot be read. A missing directory is treated as empty.
 func (x *Index) List(fsys disk.FS, dir string) (files []File, unreadable []error, err error) {
-	backups, unreadable, err := x.cache.Backups(bucket.Mount(context.Background(), fsys, dir), dir)
+	backups, unreadable, err := x.cache.Backups(bucket.Mount(context.Background(), fsys, dir), nil, dir)
 	for _, b := range backups {
 		files = append(files, File{b.Path, b.Info})
 	}

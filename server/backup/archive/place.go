@@ -10,12 +10,16 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // Suffix is the file name suffix of backups.
 const Suffix = lineage.Suffix
+
+// IsBackup reports whether a name is that of a backup, plain or encrypted.
+func IsBackup(name string) bool { return lineage.IsBackup(name) }
 
 // Place specifies where to look for an ensemble's past states: in a backup directory, in a server's own data, or in both.
 type Place struct {
@@ -28,6 +32,8 @@ type Place struct {
 	Tree *tree.Shared
 	// Ensemble selects the files of one ensemble in Backups. It is ignored if Store is set.
 	Ensemble messages.EnsembleID
+	// Keys decrypts the files in Backups, and encrypts new ones. It may be nil.
+	Keys *encryption.Keys
 }
 
 // ErrShared reports that a backup directory has files of several ensembles, and that Place.Ensemble must select one of them.
@@ -57,7 +63,7 @@ type File struct {
 // open selects the files that lead to the current state. cache may be nil.
 func (p Place) open(cache *lineage.Cache) (*lineage.History, error) {
 	return lineage.Open(lineage.Options{
-		FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: cache, Ensemble: p.Ensemble,
+		FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: cache, Ensemble: p.Ensemble, Keys: p.Keys,
 	})
 }
 
@@ -66,7 +72,7 @@ func (p Place) load(b *lineage.Base, progress func(persistence.Progress)) (*tree
 	if !b.Backup {
 		return persistence.LoadSnapshot(p.FS, b.Path, p.Store.Dir().DatabaseID, progress)
 	}
-	t, _, err := backup.LoadTree(p.FS, b.Path, func(done, total int64) {
+	t, _, err := backup.LoadTree(p.Keys.FS(p.FS), b.Path, func(done, total int64) {
 		progress(persistence.Progress{Phase: "snapshot", Done: done, Total: total})
 	})
 	return t, err

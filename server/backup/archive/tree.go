@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
@@ -76,10 +77,22 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	}
 	w := &walker{place: p, line: line, log: line.Cursor(), timeout: lineage.LogTimeout}
 	defer w.log.Close()
+	s, err := w.treeAt(ctx, when, progress)
+	switch locked := line.KeyError(); {
+	case err == nil || locked == nil || errors.Is(err, encryption.ErrKey) || ctx.Err() != nil:
+		return s, err
+	case len(line.Bases) == 0:
+		return nil, locked
+	default:
+		return nil, fmt.Errorf("%w; %w", err, locked)
+	}
+}
+
+func (w *walker) treeAt(ctx context.Context, when When, progress func(persistence.Progress)) (_ *State, err error) {
 	zxid, newest := when.Zxid, false
 	if !when.Time.IsZero() {
 		zxid, newest, err = w.find(ctx, when.Time)
-		if newest && p.Store == nil {
+		if newest && w.place.Store == nil {
 			err = w.checkEnd(zxid)
 		}
 		if err != nil {
@@ -93,8 +106,9 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	if err != nil {
 		return nil, fmt.Errorf("reconstruct the state at %v: %w", zxid, err)
 	}
-	if s.Newest = s.Newest || newest; len(line.Backups) > 0 {
-		s.Ensemble = line.Backups[len(line.Backups)-1].Info.Ensemble
+	s.Newest = s.Newest || newest
+	if backups := w.line.Backups; len(backups) > 0 {
+		s.Ensemble = backups[len(backups)-1].Info.Ensemble
 	}
 	return s, nil
 }

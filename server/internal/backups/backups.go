@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
@@ -27,6 +28,11 @@ import (
 
 // Start adds the backup and restore services to env, and starts the task that records the timelines.
 func Start(env *command.Environment) (feature.Parts, error) {
+	keys, err := encryption.Load(env.Config.Backup.KeyFile)
+	if err != nil {
+		return feature.Parts{}, env.Config.Wrong("backup.keyFile", err.Error())
+	}
+	env.BackupKeys = keys
 	s, system := server{env}, env.Runtime.System
 	env.Backups = backup.New(backup.Options{
 		Members: env.Members, Root: system.Root, View: env.View, Leader: s.leader, Release: env.Build.Version,
@@ -41,6 +47,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 		Store: env.Store, FS: env.FS, Dir: path.Join(env.Config.Data.Dir, "troupe", "backups"), Archive: env.Config.Backup.Dir,
 		Clock: env.Runtime.Clock, Release: env.Build.Version, Backups: env.Backups, Keeper: env.Keeper, Connect: s.connect,
 		Stalled: func() bool { return env.Runtime.DiskStall().Stalled }, Clients: s.clients, FollowerCommit: env.Config.Ensemble.FollowerCommit,
+		Keys: keys,
 	})
 	return feature.Parts{Stop: env.Backups.TrackTimelines(env.Runtime)}, nil
 }
@@ -72,7 +79,7 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 	return feature.Parts{
 		Stop: func() { search.Stop(); stop() }, Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
 		Findings: func() []feature.Finding {
-			return slices.Concat(notRestored(env, schedule.Listed()), findings(), shortened(schedule))
+			return slices.Concat(notRestored(env, schedule.Listed()), findings(), shortened(schedule), lockedFiles(env, schedule))
 		},
 	}, nil
 }
@@ -81,6 +88,9 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 func Findings(env *command.Environment, schedule *backup.Schedule) []feature.Finding {
 	err := schedule.Problem()
 	if err == nil {
+		if err = schedule.Gap(); err != nil && (server{env}).leads() {
+			return []feature.Finding{{Code: "backup_failing", Degraded: true, Text: messages.Printable(err.Error())}}
+		}
 		return nil
 	}
 	f := feature.Finding{
@@ -110,7 +120,7 @@ func shortened(schedule *backup.Schedule) []feature.Finding {
 // NewSchedule returns a schedule that saves the backups of env.Backups in dir. The schedule is not started.
 func NewSchedule(env *command.Environment, dir string, every config.Schedule, keep config.Retention) *backup.Schedule {
 	return backup.NewSchedule(env.Backups, backup.ScheduleOptions{
-		FS: env.FS, Dir: dir, Every: every, Keep: keep, Store: env.Store, Leads: server{env}.leads,
+		FS: env.FS, Dir: dir, Every: every, Keep: keep, Store: env.Store, Leads: server{env}.leads, Keys: env.BackupKeys,
 		Applied: func() messages.Zxid { return env.View().LastZxid() },
 		Now:     func() time.Time { return time.UnixMilli(env.Runtime.Clock.WallMs()) },
 		Log:     env.Runtime.Log.With().Str("component", "backup").Logger(),

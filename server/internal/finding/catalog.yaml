@@ -343,6 +343,15 @@
         - code: old_backup
           text: the last backup is overdue
           next: troupe backup save
+    - meaning: A member lacks a key for the encrypted backups, or the leader does not encrypt them.
+      fix: "Give all members the same [key file](backup-and-restore.md#encrypt-backups)."
+      kinds:
+        - code: backup_key_missing
+          text: it lacks a key for the encrypted backups
+          next: troupe help encrypt-backups
+        - code: backup_not_encrypted
+          text: it saves backups unencrypted, because it lacks backup.keyFile
+          next: troupe help encrypt-backups
     - meaning: "*Note.* Backups were removed to make room for data, or a log file was purged too early or is unreadable."
       fix: Move `backup.dir`, or enlarge or check the disk.
       kinds:

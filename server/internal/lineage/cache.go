@@ -12,11 +12,17 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
 // Suffix is the file name extension of backups.
 const Suffix = ".backup"
+
+// IsBackup reports whether a name is that of a backup, plain or encrypted.
+func IsBackup(name string) bool {
+	return strings.HasSuffix(strings.TrimSuffix(name, encryption.Suffix), Suffix)
+}
 
 // Backup is a backup file.
 type Backup struct {
@@ -28,6 +34,7 @@ type Backup struct {
 // Cache keeps what was read from a backup directory, so that repeated scans open only new files. The zero value is empty. Only one
 // goroutine may use it.
 type Cache struct {
+	keys     []string // the ids of the keys with which the files were read
 	backups  map[string]cachedBackup
 	segments map[string]map[string]*Segment // by directory and path; an archived segment can only grow
 }
@@ -40,9 +47,13 @@ type cachedBackup struct {
 
 // Backups lists the backups of all ensembles in a directory, sorted by zxid. unreadable holds the errors for files that have the backup
 // suffix but cannot be read. A missing directory counts as empty.
-func (c *Cache) Backups(fsys disk.FS, dir string) (files []Backup, unreadable []error, err error) {
+func (c *Cache) Backups(fsys disk.FS, keys *encryption.Keys, dir string) (files []Backup, unreadable []error, err error) {
+	if ids := keys.IDs(); !slices.Equal(ids, c.keys) {
+		*c = Cache{keys: ids}
+	}
 	names, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
+		c.backups = nil
 		return nil, nil, nil
 	}
 	if err != nil {
@@ -50,7 +61,7 @@ func (c *Cache) Backups(fsys disk.FS, dir string) (files []Backup, unreadable []
 	}
 	known := map[string]cachedBackup{}
 	for _, name := range names {
-		if !strings.HasSuffix(name, Suffix) {
+		if !IsBackup(name) {
 			continue
 		}
 		file := bucket.Join(dir, name)
@@ -61,7 +72,7 @@ func (c *Cache) Backups(fsys disk.FS, dir string) (files []Backup, unreadable []
 		e, ok := c.backups[name]
 		if !ok || e.stat != stat || err != nil || errors.Is(e.err, fs.ErrPermission) {
 			e = cachedBackup{stat: stat}
-			e.Backup, e.err = readBackup(fsys, file)
+			e.Backup, e.err = readBackup(keys.FS(fsys), file)
 		}
 		if err := bucket.Failure(fsys); err != nil {
 			return nil, nil, err

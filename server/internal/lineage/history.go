@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -24,6 +25,7 @@ type Options struct {
 	FS    disk.FS            // a result of bucket.Mount if Dir is a URL
 	Store *persistence.Store // if nil, only Dir is used
 	Dir   string             // the backup directory; empty if there is none
+	Keys  *encryption.Keys   // decrypt the files in Dir; may be nil
 	Upto  messages.Zxid      // the last transaction that the server has applied; ignored without a Store
 	// Tree is the present state, which records the last disaster recovery. If Tree is nil, the newest recovery in the files is assumed.
 	Tree *tree.Shared
@@ -41,7 +43,7 @@ type History struct {
 	Bases     []Base            // Backups and the server's snapshots, sorted by zxid
 	Own       *Log              // the server's log; nil without a Store
 	Archived  []*Log            // copies in the backup directory
-	Listed    []Backup          // all readable backups in the directory, sorted by zxid
+	Listed    []Backup          // all backups in the directory that are readable or Locked, sorted by zxid
 	Foreign   int               // number of backups in the directory that are not in Backups
 
 	o        Options

@@ -36,7 +36,7 @@ type Segment struct {
 
 	// from the header: the zxid of the state before First, and the zxid of the last record in the preceding file
 	prev, chain      messages.Zxid
-	last             messages.Zxid // cached for a log's newest file
+	last             messages.Zxid // cached for a log's newest file, and by end
 	size             int64         // of the file, when last was cached
 	compared, shared bool          // the result of endsInOwnLog
 }
@@ -132,37 +132,6 @@ func (h *History) UnreadableSegments(after messages.Zxid) (problems []error) {
 		}
 	}
 	return problems
-}
-
-// Detached reports whether the server's log lacks transactions that are newer than everything in the backup directory, because it has
-// purged them or has caught up from a snapshot, or whether a segment after the newest backup is unreadable. Archiving that log then leaves
-// a gap that only a new backup bridges.
-func (h *History) Detached() bool {
-	if h.Own == nil || len(h.Backups) == 0 {
-		return false
-	}
-	newest := h.Backups[len(h.Backups)-1].Info.Zxid
-	if len(h.UnreadableSegments(newest)) > 0 {
-		return true
-	}
-	var start messages.Zxid // the server's log is contiguous after this zxid
-	for i, s := range h.Own.Segments {
-		afterSkipped := slices.ContainsFunc(h.Own.skipped, func(k skippedSegment) bool { return k.last+1 == s.First })
-		if i == 0 || s.prev != s.chain || afterSkipped {
-			start = s.prev
-		}
-	}
-	return newest < start && !slices.ContainsFunc(h.Archived, func(l *Log) bool {
-		n := len(l.Segments)
-		if n == 0 {
-			return false
-		}
-		end := l.Segments[n-1].First
-		if end < start { // only then is the segment read
-			end = l.Last(n - 1)
-		}
-		return end >= start && h.Usable(l, end)
-	})
 }
 
 // findUnconfirmed finds the records that may never have been committed. A member that catches up from a snapshot can keep its old log,

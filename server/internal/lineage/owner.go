@@ -2,12 +2,11 @@ package lineage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -106,7 +105,7 @@ func (h *History) openDirectory() error {
 	if h.o.Dir == "" {
 		return nil
 	}
-	backups, unreadable, err := h.o.Cache.Backups(h.o.FS, h.o.Dir) // an unreadable backup is not fatal, because another one may suffice
+	backups, unreadable, err := h.o.Cache.Backups(h.o.FS, h.o.Keys, h.o.Dir) // if a backup is unreadable, another one may suffice
 	if err != nil {
 		return err
 	}
@@ -126,7 +125,12 @@ func (h *History) openDirectory() error {
 	}
 	h.Archived = slices.DeleteFunc(logs, func(l *Log) bool { return !owns(l.label.Ensemble, l.Directory) })
 	h.Backups = slices.DeleteFunc(slices.Clone(backups), func(b Backup) bool { return !owns(b.Info.Ensemble, b.directory) })
-	h.Listed, h.Foreign = backups, len(backups)-len(h.Backups)
+	h.Foreign = len(backups) - len(h.Backups)
+	h.Listed = backups
+	for _, locked := range h.o.Cache.Locked(0, false) {
+		h.Listed = append(h.Listed, locked.Backup)
+	}
+	slices.SortStableFunc(h.Listed, func(a, b Backup) int { return cmp.Compare(a.Info.Zxid, b.Info.Zxid) })
 	h.shared = h.Foreign > 0 || len(unreadable) > 0 || len(h.Archived) < len(logs)
 	if h.Own != nil {
 		h.ownCopy = bucket.Join(h.o.Dir, logsName+"/"+h.Own.Directory.String())
@@ -155,7 +159,7 @@ func (h *History) listArchived() (logs []*Log, err error) {
 		if err != nil || len(digits) != 16 {
 			continue
 		}
-		l := &Log{Dir: bucket.Join(parent, name), Directory: messages.DirectoryID(id), fs: h.o.FS}
+		l := &Log{Dir: bucket.Join(parent, name), Directory: messages.DirectoryID(id), fs: h.o.Keys.FS(h.o.FS)}
 		if _, err = h.o.FS.ReadDir(l.Dir); err == nil || errors.Is(err, fs.ErrNotExist) { // a bucket then knows whether there is a label
 			l.label, err = readLabel(h.o.FS, l.Dir)
 		}
@@ -172,39 +176,6 @@ func (h *History) listArchived() (logs []*Log, err error) {
 		}
 	}
 	return logs, nil
-}
-
-// scheduledName matches the name of a scheduled backup, and captures its ensemble id and its zxid.
-var scheduledName = regexp.MustCompile(`^scheduled-\w+-([0-9a-f]{16})-0x([0-9a-f]+)\.backup$`)
-
-// UnreadableAfter returns the error for a file of this ensemble that was skipped and may hold a state later than zxid, or nil. Such a
-// file is a scheduled backup with a higher zxid in its name, the newest segment of an archived log, or a whole archived log. In a shared
-// directory, the latter counts only if its server has saved one of the backups, because it may belong to another ensemble.
-func (h *History) UnreadableAfter(zxid messages.Zxid) error {
-	for _, name := range slices.Sorted(maps.Keys(h.o.Cache.backups)) {
-		parts, unreadable := scheduledName.FindStringSubmatch(name), h.o.Cache.backups[name].err
-		if unreadable == nil || parts == nil || parts[1] != h.ensemble.String() {
-			continue
-		}
-		if saved, err := strconv.ParseUint(parts[2], 16, 64); err == nil && messages.Zxid(saved) > zxid {
-			return fmt.Errorf("a later backup cannot be read: %w", unreadable)
-		}
-	}
-	for _, l := range h.Archived {
-		files, err := txnlog.ListSegments(l.fs, l.Dir)
-		if len(files) > 0 {
-			_, _, err = txnlog.ReadLinks(l.fs, files[len(files)-1])
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	for _, directory := range slices.Sorted(maps.Keys(h.unreadableLogs)) {
-		if !h.shared || slices.ContainsFunc(h.Backups, func(b Backup) bool { return b.directory == directory }) {
-			return h.unreadableLogs[directory]
-		}
-	}
-	return nil
 }
 
 // selectEnsemble returns the wanted ensemble id if a backup directory has files with that id. If wanted is 0, it returns the only id
@@ -277,7 +248,7 @@ func (h *History) endsInOwnLog(l *Log) bool {
 		newest.compared = h.o.Upto != Unlimited // otherwise the server may still be catching up
 		return false
 	}
-	theirs, _, err := txnlog.Find(h.o.FS, l.Dir, uint64(l.Directory), uint64(last))
+	theirs, _, err := txnlog.Find(l.fs, l.Dir, uint64(l.Directory), uint64(last))
 	newest.compared, newest.shared = err == nil, bytes.Equal(ours, theirs)
 	return newest.shared
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/backupkey"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -78,6 +79,13 @@ func (env *Env) openInput(ctx context.Context, name string, kind userfile.Kind) 
 	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()
 	source := userfile.Source{Name: name, Stdin: env.In, Progress: func(n int64) { progress.Show("%s read", messages.FormatSize(n)) }}
+	if kind == userfile.Backup {
+		keys, err := backupkey.FromEnvironment()
+		if err != nil {
+			return nil, err
+		}
+		source.Keys = keys
+	}
 	return source.Open(ctx, kind)
 }
 

@@ -1,0 +1,31 @@
+package backupkey
+
+import (
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/server/backup/encryption"
+)
+
+const (
+	flagName = "key-file"
+	variable = "TROUPE_BACKUP_KEY_FILE" // also the server's variable for backup.keyFile
+)
+
+// AddFlag adds the flag that Load reads.
+func AddFlag(c *cobra.Command) {
+	c.Flags().String(flagName, "", "the `file` with the keys of encrypted backups, as in backup.keyFile (default $"+variable+")")
+}
+
+// Load reads the key file that a command's flag or else the environment names. It returns nil if there is none. A command calls it only
+// once, because the file may be a pipe.
+func Load(c *cobra.Command) (*encryption.Keys, error) {
+	if flag := c.Flags().Lookup(flagName); flag != nil && flag.Changed {
+		return encryption.Load(flag.Value.String())
+	}
+	return FromEnvironment()
+}
+
+// FromEnvironment is Load for a command without the flag.
+func FromEnvironment() (*encryption.Keys, error) { return encryption.Load(os.Getenv(variable)) }

@@ -1,0 +1,2 @@
+// Package backupkey selects the key file of a command that reads or writes encrypted backups.
+package backupkey

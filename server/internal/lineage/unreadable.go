@@ -1,0 +1,105 @@
+package lineage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
+)
+
+// generatedName matches the name of a scheduled backup or the default name of a manual one. It captures the time, the ensemble id of a
+// scheduled backup, and the zxid.
+var generatedName = regexp.MustCompile(`^(?:scheduled-(\w+)-([0-9a-f]{16})|troupe-\w+)-0x([0-9a-f]+)\.backup(?:\.age)?$`)
+
+// infoFromName returns what the name of a backup shows. Only a scheduled backup gets an ensemble id. An unknown zxid is Unlimited.
+func infoFromName(name string) backup.Info {
+	parts := generatedName.FindStringSubmatch(name)
+	if parts == nil {
+		return backup.Info{Zxid: Unlimited}
+	}
+	at, _ := time.Parse("20060102T150405Z", parts[1])
+	ensemble, _ := strconv.ParseUint(parts[2], 16, 64)
+	zxid, _ := strconv.ParseUint(parts[3], 16, 64)
+	return backup.Info{Time: at, Ensemble: messages.EnsembleID(ensemble), Zxid: messages.Zxid(zxid)}
+}
+
+// Locked is a backup that no key decrypts. Its Info has only what its name shows.
+type Locked struct {
+	Backup
+	Err error
+}
+
+// Locked returns the locked backups of the last listing that may belong to an ensemble, or to any ensemble if the id is 0. The owner of a
+// manual backup is unknown, so these are included only on request.
+func (c *Cache) Locked(ensemble messages.EnsembleID, manual bool) (locked []Locked) {
+	for _, name := range slices.Sorted(maps.Keys(c.backups)) {
+		err := c.backups[name].err
+		if !errors.Is(err, encryption.ErrKey) {
+			continue
+		}
+		info := infoFromName(name)
+		if (info.Ensemble == 0 && manual) || (info.Ensemble != 0 && (ensemble == 0 || info.Ensemble == ensemble)) {
+			locked = append(locked, Locked{Backup{Info: info}, err})
+		}
+	}
+	return locked
+}
+
+// LockedBackups returns this ensemble's locked backups. A server does not depend on manual backups, so they count only without a Store.
+func (h *History) LockedBackups() []Locked { return h.o.Cache.Locked(h.ensemble, h.o.Store == nil) }
+
+// KeyError returns the error for one of this ensemble's files that no key decrypts, or nil if there is none.
+func (h *History) KeyError() error {
+	if locked := h.LockedBackups(); len(locked) > 0 {
+		return locked[len(locked)-1].Err
+	}
+	for _, l := range h.Archived {
+		for _, s := range slices.Backward(l.skipped) {
+			if errors.Is(s.err, encryption.ErrKey) {
+				return s.err
+			}
+		}
+	}
+	return nil
+}
+
+// UnreadableAfter returns the error for a file of this ensemble that was skipped and may hold a state later than zxid, or nil. Such a
+// file is a locked or scheduled backup whose name does not rule that out, the newest segment of an archived log, or a whole archived log.
+// In a shared directory, the latter counts only if its server has saved one of the backups, because it may belong to another ensemble.
+func (h *History) UnreadableAfter(zxid messages.Zxid) error {
+	for _, locked := range h.LockedBackups() {
+		if locked.Info.Zxid > zxid {
+			return fmt.Errorf("a backup that may be later cannot be read: %w", locked.Err)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(h.o.Cache.backups)) {
+		info, unreadable := infoFromName(name), h.o.Cache.backups[name].err
+		if unreadable != nil && info.Ensemble != 0 && info.Ensemble == h.ensemble && info.Zxid > zxid {
+			return fmt.Errorf("a later backup cannot be read: %w", unreadable)
+		}
+	}
+	for _, l := range h.Archived {
+		files, err := txnlog.ListSegments(l.fs, l.Dir)
+		if len(files) > 0 {
+			_, _, err = txnlog.ReadLinks(l.fs, files[len(files)-1])
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	for _, directory := range slices.Sorted(maps.Keys(h.unreadableLogs)) {
+		if !h.shared || slices.ContainsFunc(h.Backups, func(b Backup) bool { return b.directory == directory }) {
+			return h.unreadableLogs[directory]
+		}
+	}
+	return nil
+}
