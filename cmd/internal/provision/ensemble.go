@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/persistence/limited"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 )
 
 // hostLists are the generated files in the admin's directory that list the hosts.
@@ -47,6 +48,12 @@ func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time
 		b.add(secret, key, adminDir, k.caKeyFile())
 	}
 	shared := sharedFiles()
+	if s.EncryptBackups {
+		if contents[backupKeyFile], err = encryption.Generate(); err != nil {
+			return nil, err
+		}
+		shared = append(shared, file{path: backupKeyFile, mode: secret})
+	}
 	for i, f := range shared {
 		shared[i].data = contents[f.path]
 		b.add(f.mode, contents[f.path], adminDir, f.path)
@@ -211,6 +218,9 @@ func (b *batch) extend(c *hostChange, remaining *settings, configs []*hostConfig
 		}
 		own, _ := keystore.Parse(text, "") // a damaged copy is repaired
 		shared[i].data = a.withAdditions(own)
+	}
+	if remaining.EncryptBackups {
+		shared = append(shared, b.inheritBackupKey(remaining.Hosts)...)
 	}
 	if len(configs) == 0 {
 		b.warn("no remaining host has its zoo.cfg in %s, so the new hosts have the settings of the first troupe init: repeat your edits", b.dir)

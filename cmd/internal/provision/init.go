@@ -32,6 +32,10 @@ drops the hosts from the ensemble's lists. These flags change existing files: th
 bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and, unless you have edited
 them, admin/env and the Prometheus configuration. A new certificate has the aliases that all hosts share.
 
+With --encrypt-backups, the command creates the key file DIR/admin/backup.key, gives each host a copy and backup.keyFile, and makes
+admin/env export $TROUPE_BACKUP_KEY_FILE. Without HOST, it does that for the ensemble in DIR, and keeps an existing key file. Repeat
+it after you have added a key to that file, to update the hosts' copies. See troupe help backup-and-restore.
+
 With --follow-zookeeper, the members copy a running ZooKeeper, and also accept clients without TLS or a login. After troupe takeover,
 --finish-migration changes each zoo.cfg in DIR to the usual settings, and keeps your other edits. Pass --plaintext-clients,
 --anonymous-clients or --cert-logins to either command if clients need them afterward. See troupe help migration.
@@ -85,6 +89,9 @@ func (i *initCommand) checkArgs(cmd *cobra.Command, args []string) error {
 	if i.finish {
 		return cobra.ExactArgs(0)(cmd, args)
 	}
+	if i.settings.EncryptBackups {
+		return cobra.MaximumNArgs(maxHosts)(cmd, args)
+	}
 	return cobra.RangeArgs(1, maxHosts)(cmd, args)
 }
 
@@ -103,7 +110,7 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	hosts, err := parseHosts(args)
 	replaced, errReplaced := parseHosts(i.replace)
 	extend := i.add || i.observer || i.remove || cmd.Flags().Changed("replace")
-	if err := errors.Join(err, errReplaced, i.check(extend), i.settings.checkZooKeeper(hosts)); err != nil {
+	if err := errors.Join(err, errReplaced, i.check(extend, len(args)), i.settings.checkZooKeeper(hosts)); err != nil {
 		return operate.UsageError{Err: err}
 	}
 	if err := i.settings.checkPreferred(hosts); err != nil {
@@ -114,6 +121,8 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	switch {
 	case i.finish:
 		return i.finishMigration(cmd)
+	case len(hosts) == 0:
+		return i.encryptBackups(cmd)
 	case i.remove:
 		return i.change(cmd, hostChange{removed: hosts})
 	case extend:
@@ -123,7 +132,7 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 }
 
 // check rejects invalid flags, and flags that would have no effect.
-func (i *initCommand) check(extend bool) error {
+func (i *initCommand) check(extend bool, hosts int) error {
 	s, set := &i.settings, i.settingFlags
 	var changed []string
 	set.VisitAll(func(f *pflag.Flag) {
@@ -137,6 +146,8 @@ func (i *initCommand) check(extend bool) error {
 		return errors.New("--out is required: the directory to write to")
 	case i.finish && (extend || len(changed) > 0 || i.days != defaultDays):
 		return errors.New("--finish-migration accepts only --out, --plaintext-clients, --anonymous-clients and --cert-logins")
+	case s.EncryptBackups && (extend || (hosts == 0 && (len(changed) > 1 || i.days != defaultDays))):
+		return errors.New("for an existing ensemble, --encrypt-backups accepts only --out, and no HOST")
 	case set.Changed("follow-zookeeper") && !s.following():
 		return errors.New("--follow-zookeeper is empty: list ZooKeeper's servers, for example zk1:2888,zk2:2888,zk3:2888")
 	case i.remove && (i.add || i.observer || len(i.replace) > 0):
@@ -161,6 +172,10 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(admin, settingsFile)); err == nil {
+		if s.EncryptBackups {
+			return fmt.Errorf("%s already exists: to encrypt the backups of that ensemble, pass only --encrypt-backups and --out",
+				filepath.Join(i.out, adminDir))
+		}
 		return fmt.Errorf("%s already exists and is never overwritten: choose another --out, or pass --add to add hosts to that ensemble",
 			filepath.Join(i.out, adminDir))
 	}
@@ -186,6 +201,9 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 	fmt.Fprintf(out, "\nThe ensemble starts when all hosts are running. Then use it as admin:\n\n  . %s\n  troupe status\n", i.envPath())
 	fmt.Fprintf(out, "\nThe console is at https://%s/. Keep %s private, and back it up: it has the CA keys and admin's password.\n",
 		hosts[0].withPort(s.AdminPort), filepath.Join(i.out, adminDir))
+	if s.EncryptBackups {
+		fmt.Fprint(out, backupKeyAdvice(i.out))
+	}
 	if s.following() {
 		i.printMigration(out)
 	}

@@ -55,6 +55,8 @@ type settings struct {
 	NoBackups        bool   `json:"no_backups"`
 	BackupDir        string `json:"backup_dir"`
 
+	EncryptBackups bool `json:"encrypt_backups,omitempty"`
+
 	LeaderPrefer   []string `json:"leader_prefer,omitempty"`
 	FollowerCommit bool     `json:"follower_commit,omitempty"`
 
@@ -91,6 +93,7 @@ func (s *settings) flags() *pflag.FlagSet {
 	set.BoolVar(&s.OpenRoot, "open-root", false, "leave the ACL of / open, so that every client can create top-level nodes")
 	set.BoolVar(&s.NoBackups, "no-backups", false, "do not schedule backups")
 	set.StringVar(&s.BackupDir, "backup-dir", "./backups", "`directory` for scheduled backups, ideally on a share, or s3://BUCKET/PREFIX")
+	set.BoolVar(&s.EncryptBackups, "encrypt-backups", false, "create a key that encrypts backups; without HOST, for the ensemble in --out")
 	set.StringSliceVar(&s.FollowZooKeeper, "follow-zookeeper", nil, "migrate from the ZooKeeper servers at these quorum `addresses`")
 	set.StringSliceVar(&s.LeaderPrefer, "leader-prefer", nil, "the `hosts` that should lead, such as all but a distant tie-breaker")
 	set.BoolVar(&s.FollowerCommit, "follower-commit", false, "set followerCommit, which saves a round trip between three distant members")
@@ -157,6 +160,7 @@ func loadSettings(dir string) (*settings, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
+	s.EncryptBackups = s.EncryptBackups || hasBackupKey(dir) // earlier releases drop the field when they change the hosts
 	for _, h := range s.Hosts {
 		configs, _ := readConfigs(dir, []host{h}) // a damaged file must not prevent a renewal, or the replacement of its host
 		for _, c := range configs {
