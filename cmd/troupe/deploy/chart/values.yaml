@@ -152,6 +152,10 @@ backup:
   every: 24h
   # The number of backups, or their maximum age such as 30d.
   keep: 14
+  encryption:
+    # A Secret with the key backup.key, a file of age identities. The members and the commands in their pods encrypt backups with the
+    # first identity, and decrypt with all. A change of the Secret's contents needs no restart. Keep a copy outside the cluster.
+    existingSecret: ""
   s3:
     # A location such as s3://bucket/prefix. If it is set, the members have no backup volume.
     url: ""

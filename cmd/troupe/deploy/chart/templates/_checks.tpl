@@ -66,6 +66,12 @@
 {{- if and $v.backup.persistence.perMember $v.backup.persistence.existingClaim -}}
   {{- fail "backup.persistence.perMember and backup.persistence.existingClaim exclude each other: set only one" -}}
 {{- end -}}
+{{- with ($v.backup.encryption).existingSecret -}}
+  {{- $secret := lookup "v1" "Secret" (include "troupe.namespace" $) (tpl . $) -}}
+  {{- if and $secret (not (dig "data" "backup.key" "" $secret)) -}}
+    {{- fail "the Secret in backup.encryption.existingSecret lacks the key backup.key, without which the server does not start" -}}
+  {{- end -}}
+{{- end -}}
 {{- if ($v.backup.s3).url -}}
   {{- if not $v.backup.enabled }}{{ fail "backup.s3.url has no effect without backup.enabled=true" }}{{ end -}}
   {{- if or $v.backup.persistence.perMember $v.backup.persistence.existingClaim -}}

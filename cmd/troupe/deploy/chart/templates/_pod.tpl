@@ -108,6 +108,9 @@ spec:
         - {name: {{ $kind }}-tls, mountPath: /etc/troupe-tls/{{ $kind }}, readOnly: true}
         {{- end }}
         {{- end }}
+        {{- if (.Values.backup.encryption).existingSecret }}
+        - {name: backup-key, mountPath: /etc/troupe-backup, readOnly: true}
+        {{- end }}
         {{- with .Values.extraVolumeMounts }}{{ include "troupe.render" (list $ .) | nindent 8 }}{{ end }}
     {{- with .Values.sidecars }}{{ include "troupe.render" (list $ .) | nindent 4 }}{{ end }}
   volumes:
@@ -126,6 +129,10 @@ spec:
     - name: {{ $kind }}-tls
       secret: {secretName: {{ include "troupe.tlsSecret" (list $ $kind) | quote }}}
     {{- end }}
+    {{- end }}
+    {{- with (.Values.backup.encryption).existingSecret }}
+    - name: backup-key
+      secret: {secretName: {{ tpl . $ | quote }}}
     {{- end }}
     {{- with .Values.extraVolumes }}{{ include "troupe.render" (list $ .) | nindent 4 }}{{ end }}
 {{- end -}}

@@ -26,7 +26,7 @@ persistence:
   annotations: {kind: data}
   selector: {matchLabels: {disk: fast}}
   dataLogDir: {size: 1Gi}
-backup: {enabled: true, every: "03:00", keep: 30d, persistence: {perMember: true}}
+backup: {enabled: true, every: "03:00", keep: 30d, persistence: {perMember: true}, encryption: {existingSecret: backup-key}}
 service:
   type: LoadBalancer
   nodePorts: {client: 32181}
