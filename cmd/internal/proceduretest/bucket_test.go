@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -36,7 +38,7 @@ type bucketUser struct {
 	want    map[string][]byte // the values that a rebuilt ensemble must have
 }
 
-func newBucketUser(t *testing.T, voters int, keys ...string) *bucketUser {
+func newBucketUser(t *testing.T, o servertest.Options, keys ...string) *bucketUser {
 	if *weedFlag == "" {
 		t.Skip("needs SeaweedFS: pass -weed")
 	}
@@ -49,12 +51,14 @@ func newBucketUser(t *testing.T, voters int, keys ...string) *bucketUser {
 		u.store.put(t, fmt.Sprintf("zk/foreign-%04d", i))
 	}
 	keys = append(keys, "backup.dir="+bucketURL, fmt.Sprint("snapCount=", segmentLength))
-	u.e = servertest.New(t, servertest.Options{Voters: voters, Program: servertest.TroupeAt(u.binary), Keys: servertest.Keys(keys...)})
+	o.Program = servertest.TroupeAt(u.binary)
+	o.Keys = servertest.Keys(keys...)
+	u.e = servertest.New(t, o)
 	return u
 }
 
 func TestBucketRebuildsALostEnsemble(t *testing.T) {
-	u := newBucketUser(t, 3, "backup.every=24h")
+	u := newBucketUser(t, servertest.Options{Voters: 3}, "backup.every=24h")
 	c := u.start()
 	first := u.awaitBackup(nil)
 
@@ -81,10 +85,7 @@ func TestBucketRebuildsALostEnsemble(t *testing.T) {
 	}
 
 	t.Log("all disks are lost")
-	for _, p := range u.running {
-		p.Signal(syscall.SIGKILL)
-		p.Wait()
-	}
+	u.kill()
 	for _, m := range u.e.Members {
 		u.check(os.RemoveAll(m.DataDir()))
 		m.Set(fmt.Sprint("myid=", m.ID))
@@ -112,8 +113,55 @@ func TestBucketRebuildsALostEnsemble(t *testing.T) {
 	}
 }
 
+// The steps are those of the manual's section "All disks are lost".
+func TestBucketRebuildsFromEncryptedBackups(t *testing.T) {
+	u := newBucketUser(t, servertest.Options{Voters: 3, Profile: servertest.Production, InitFlags: []string{"--encrypt-backups"}})
+	deploy := func() *client.Client {
+		for _, m := range u.e.Members {
+			m.Deploy()
+		}
+		return u.start()
+	}
+	c := deploy()
+	first := u.awaitBackup(nil)
+	last := u.create(c, "/secret", 64)
+	u.finishSegment(c)
+	u.await("the bucket has the last write", func() error {
+		r := u.run("backup", "restore", bucketURL, "--at", last.String(), "--dry-run")
+		return unless(r.Code == 0, r.Output)
+	})
+
+	t.Log("all disks are lost")
+	u.kill()
+	for _, m := range u.e.Members {
+		u.check(os.RemoveAll(m.HostDir()))
+	}
+	id := regexp.MustCompile(`(?m)^ *ensemble +(\w+)`).FindStringSubmatch(u.must("backup", "inspect", bucketURL+"/"+path.Base(first)))[1]
+	deploy().Abandon()
+	if list := u.must("backup", "list", bucketURL); !strings.Contains(list, id) {
+		t.Errorf("the list lacks the ensemble %s:\n%s", id, list)
+	}
+	restore := []string{"backup", "restore", bucketURL, "--from-ensemble", id}
+	if r := u.run(append(restore, "--dry-run", "--key-file=")...); r.Code == 0 || !strings.Contains(r.Output, ".age") {
+		t.Errorf("the restore without a key does not name an encrypted file: %v", r)
+	}
+	known := u.store.keys(t, "zk/scheduled-")
+	u.must(append(restore, "--dry-run")...)
+	u.must(append(restore, "--yes")...)
+	u.checkValues()
+	u.await("the status is ok", func() error { r := u.run("status"); return unless(r.Code == 0, r.Output) })
+
+	u.awaitBackup(known) // now both a backup and the log have the value
+	u.kill()
+	for _, key := range u.store.keys(t, "zk/") {
+		if !strings.HasPrefix(key, "zk/foreign-") && bytes.Contains(u.store.get(t, key), u.want["/secret"]) {
+			t.Errorf("%s has a value in plaintext", key)
+		}
+	}
+}
+
 func TestBucketRetention(t *testing.T) {
-	u := newBucketUser(t, 1, "backup.every=1m", "backup.keep=1")
+	u := newBucketUser(t, servertest.Options{Voters: 1}, "backup.every=1m", "backup.keep=1")
 	c := u.start()
 	first := u.awaitBackup(nil)
 	u.must("backup", "save", bucketURL+"/manual.backup")
@@ -146,7 +194,8 @@ func (u *bucketUser) check(err error) {
 func (u *bucketUser) start(flags ...string) *client.Client {
 	u.running = nil
 	for _, m := range u.e.Members {
-		p := cmdtest.Command(u.t, u.binary, append([]string{"serve", m.ConfigFile()}, flags...)...).Env(u.store.env...).Start()
+		config := filepath.Join(m.HostDir(), "zoo.cfg")
+		p := cmdtest.Command(u.t, u.binary, append([]string{"serve", config}, flags...)...).Env(u.store.env...).Start()
 		u.running = append(u.running, p)
 	}
 	for _, m := range u.e.Members {
@@ -155,9 +204,19 @@ func (u *bucketUser) start(flags ...string) *client.Client {
 	return u.e.Connect()
 }
 
+func (u *bucketUser) kill() {
+	for _, p := range u.running {
+		p.Signal(syscall.SIGKILL)
+		p.Wait()
+	}
+}
+
 func (u *bucketUser) run(args ...string) cmdtest.Result {
 	m := u.e.Members[0]
 	p := cmdtest.Command(u.t, u.binary, args...).Env(u.store.env...)
+	if u.e.Profile() == servertest.Production {
+		return p.Env(u.e.Env()...).Run()
+	}
 	return p.Env("TROUPE_SERVER="+m.Address(), "TROUPE_ADMIN="+m.AdminAddress()).Run()
 }
 

@@ -35,5 +35,7 @@
 //
 // TestRemedies (remedies_test.go) provokes each finding whose advice is a command that changes data, and runs that command.
 //
+// TestRollbackKeepsEncryptedBackups (encryption_test.go) lets the binary in -released lead on a directory with encrypted backups.
+//
 // The tests in bucket_test.go keep backups in a real S3 server, SeaweedFS, which the flag -weed names. The CI step bucket runs them.
 package proceduretest

@@ -5,6 +5,7 @@ package proceduretest
 import (
 	"crypto/rand"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -97,6 +98,21 @@ func (s *objectStore) put(t *testing.T, key string) {
 		_, err := s.direct.PutObject(t.Context(), &s3.PutObjectInput{Bucket: aws.String(bucketName), Key: &key})
 		return err
 	})
+}
+
+// get returns the contents of an object.
+func (s *objectStore) get(t *testing.T, key string) []byte {
+	t.Helper()
+	object, err := s.direct.GetObject(t.Context(), &s3.GetObjectInput{Bucket: aws.String(bucketName), Key: &key})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = object.Body.Close() }()
+	data, err := io.ReadAll(object.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
 }
 
 // keys returns the keys with a prefix.
