@@ -431,3 +431,21 @@ func TestKeptFilesAreBounded(t *testing.T) {
 		t.Errorf("the log's size went from %d to %d", before, after)
 	}
 }
+
+// A member that waits for unreadable files may load its data long after it has read its identity.
+func TestIdentityIsDamagedBeforeTheDataIsLoaded(t *testing.T) {
+	t.Parallel()
+	for kind, damage := range damageKinds {
+		s := newRunningStore(t)
+		want := s.Identity().Directory
+		s.mem = s.mem.CrashClone(nil)
+		again, err := OpenStore(StoreOptions{FS: s.mem, DataDir: "data", NewDatabaseID: 7, SegmentBytes: 64 << 10})
+		disktest.Must(t, err)
+		damage(s, "data/troupe/identity")
+		_, err = again.Resume(nil, noTime, nil)
+		disktest.Must(t, err)
+		if id, found, err := again.dir.readIdentity(); !found || id.Directory != want {
+			t.Errorf("%s: the identity is %+v (found: %v, error: %v), want the directory %v", kind, id, found, err, want)
+		}
+	}
+}

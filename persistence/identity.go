@@ -106,10 +106,15 @@ func (s *Store) loadIdentity() error {
 	return nil
 }
 
-// rewriteDamagedIdentity repairs damage that has occurred since the file was read. A recovery would take the damaged text as its copy.
+// rewriteDamagedIdentity repairs damage that has occurred since the file was read. A recovery would take the damaged text as its copy, and
+// would keep no copy of a missing file. Without the format file, the directory has been emptied or unmounted, and gets no identity.
 func (s *Store) rewriteDamagedIdentity() error {
-	_, _, damage := s.dir.readIdentity()
-	if rewrite := s.identityErr == nil && errors.Is(damage, disk.ErrDamaged); !rewrite {
+	_, found, damage := s.dir.readIdentity()
+	lost := !found && damage == nil && s.identityText != "" && s.dir.small.Has(smallfile.Format)
+	if lost {
+		damage = s.dir.orMissing(IdentityFile, false, nil)
+	}
+	if rewrite := s.identityErr == nil && (lost || errors.Is(damage, disk.ErrDamaged)); !rewrite {
 		return nil
 	}
 	s.identityText = ""
