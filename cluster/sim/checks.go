@@ -215,15 +215,15 @@ func (w *World) readLog(s *server, o txnlog.ReaderOptions, last messages.Zxid, k
 		if kept && z > last {
 			break
 		}
+		_, known := w.history.index[z]
+		if err == nil && !known && (z < w.history.last() || z > last) && s.life.rt.Metrics.DiskFull.Load() {
+			break // a server that follows in memory has no space to truncate its log
+		}
 		if err == nil && z > last {
 			err = fmt.Errorf("the log continues to %v", z)
 		}
 		if err != nil {
 			return fmt.Errorf("read its log after %v: %w", prev, err)
-		}
-		_, known := w.history.index[z]
-		if !known && z < w.history.last() && s.life.rt.Metrics.DiskFull.Load() {
-			break // a server that follows in memory has no space to truncate its log
 		}
 		switch {
 		case prev == 0 && known:
