@@ -17,7 +17,7 @@ import (
 
 var (
 	updateBudgets = flag.Bool("update", false, "write the counts of TestBudgets to "+budgetFile+", and the list of TestEveryMessageType")
-	longFlag      = flag.Bool("long", false, "also count the rows of TestBudgets that need a large tree; the CI step budgets sets it")
+	longFlag      = flag.Bool("long", false, "also count the rows of TestBudgets that need a large tree, and run all archive sequences")
 )
 
 // budgetProcess is the environment variable that marks the process in which TestBudgets counts.
