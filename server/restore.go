@@ -59,7 +59,11 @@ func (o *Options) openRestore() (done func(), err error) {
 
 // backupKeys loads backup.keyFile. It returns nil if that is not set.
 func (o *Options) backupKeys() (*encryption.Keys, error) {
-	keys, err := encryption.Load(o.Config.Backup.KeyFile)
+	var name string
+	if o.Config != nil {
+		name = o.Config.Backup.KeyFile
+	}
+	keys, err := encryption.Load(name)
 	if err != nil {
 		return nil, o.Config.Wrong("backup.keyFile", err.Error())
 	}

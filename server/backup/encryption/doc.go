@@ -1,5 +1,5 @@
-// Package encryption encrypts backups and archived log segments in the format of age (https://age-encryption.org). An encrypted file has the
-// name of the plain file followed by Suffix, and the tool age decrypts it to that plain file.
+// Package encryption encrypts backups and archived log segments in the format of age (https://age-encryption.org). An encrypted file has
+// the name of the plain file followed by Suffix, and the tool age decrypts it to that plain file.
 //
 // Invariants:
 //

@@ -37,7 +37,8 @@ func Generate() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("generate a key for backups: %w", err)
 	}
-	return fmt.Appendf(nil, "# created: %s\n# public key: %v\n%v\n", time.Now().UTC().Format(time.RFC3339), identity.Recipient(), identity), nil
+	now := time.Now().UTC().Format(time.RFC3339)
+	return fmt.Appendf(nil, "# created: %s\n# public key: %v\n%v\n", now, identity.Recipient(), identity), nil
 }
 
 // Load reads a key file. It returns nil if the name is empty.

@@ -73,7 +73,8 @@ func (h *History) Detached() bool {
 }
 
 // LostHistory reports whether the transactions that make the server Detached should have been in this backup directory. If a member has a
-// directory of its own, the terms of other leaders are in their directories instead.
+// directory of its own, the terms of other leaders are in their directories instead. The files do not show who led a term, so a share
+// counts as such a directory until a second member has archived its log there.
 func (h *History) LostHistory() bool {
 	shared := slices.ContainsFunc(h.Archived, func(l *Log) bool { return l.Directory != h.Own.Directory })
 	return shared || h.ownStart().Epoch() <= h.Reach().Epoch()

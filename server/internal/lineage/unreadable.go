@@ -82,7 +82,8 @@ func (h *History) UnreadableAfter(zxid messages.Zxid) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(h.o.Cache.backups)) {
-		info, unreadable := infoFromName(name), h.o.Cache.backups[name].err
+		info := infoFromName(name)
+		unreadable := h.o.Cache.backups[name].err
 		if unreadable != nil && info.Ensemble != 0 && info.Ensemble == h.ensemble && info.Zxid > zxid {
 			return fmt.Errorf("a later backup cannot be read: %w", unreadable)
 		}
