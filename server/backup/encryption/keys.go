@@ -33,7 +33,7 @@ type ring struct {
 
 // Generate returns the contents of a new key file, in the form that age-keygen writes.
 func Generate() ([]byte, error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // age before 1.3 cannot use a post-quantum key
 	if err != nil {
 		return nil, fmt.Errorf("generate a key for backups: %w", err)
 	}
