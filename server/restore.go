@@ -113,7 +113,7 @@ func (o *Options) loadRestore() (*tree.Tree, file.Info, error) {
 	case errors.Is(err, archive.ErrShared):
 		return nil, file.Info{}, fmt.Errorf("%w: select one with --restore-ensemble ID; troupe backup list %s shows their backups. If the "+
 			"other members already serve, start this one without --restore", err, o.Restore)
-	case errors.Is(err, archive.ErrIncomplete) && !errors.Is(err, encryption.ErrKey):
+	case errors.Is(err, archive.ErrIncomplete):
 		return nil, file.Info{}, fmt.Errorf("%w; to give up the later transactions, pass that zxid as --restore-at", err)
 	case err != nil:
 		return nil, file.Info{}, fmt.Errorf("%s: %w", o.Restore, err)

@@ -213,3 +213,39 @@ func TestLongWaitForAnExtraBackupIsReported(t *testing.T) {
 		t.Errorf("after the extra backup: %+v", found)
 	}
 }
+
+func TestManualBackupDoesNotDelayTheArchive(t *testing.T) {
+	t.Parallel()
+	s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 2})
+	disktest.Must(t, disk.MkdirDurable(s.disk, backupDir))
+	_, err := s.env.Backups.Save(t.Context(), s.disk, backupDir+"/mine.backup", nil)
+	disktest.Must(t, err)
+	for range 2 {
+		s.write()
+		s.checkAfter(time.Minute)
+		disktest.Must(t, s.newest(backupDir, nil))
+	}
+}
+
+// The key is rotated, and the old one is dropped too early. Its backup keeps the log that follows it, but only until it has expired.
+func TestLockedBackupKeepsItsLogUntilItExpires(t *testing.T) {
+	t.Parallel()
+	first, second, both := keyRings(t)
+	s := newScheduled(t, config.Schedule{}, config.Retention{})
+	s.useKeys(backupDir, first, 3)
+	s.checkAfter(0)
+	s.useKeys(backupDir, both, 3)
+	s.write()
+	when := archive.When{Zxid: s.env.View().LastZxid()}
+	s.finishSegment()
+	s.checkAfter(time.Minute)
+	s.useKeys(backupDir, second, 3)
+	for saved := 1; saved <= 3; saved++ {
+		s.write()
+		s.checkAfter(time.Hour)
+		_, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir, Keys: both}, when, nil)
+		if (err == nil) != (saved < 3) {
+			t.Errorf("after %d further backups, a restore from the first one: %v", saved, err)
+		}
+	}
+}

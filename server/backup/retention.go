@@ -43,8 +43,9 @@ func scheduled(files []lineage.Backup, now time.Time) []lineage.Backup {
 }
 
 // prune removes old backups and the archived log segments that no remaining backup needs. It runs after a new backup has been saved,
-// and always keeps the new backup.
-func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Time) error {
+// and always keeps the new backup. A backup that no key decrypts is never removed, and keeps its log until it has expired.
+func (s *Schedule) prune(place archive.Place, h *lineage.History, now time.Time) error {
+	own := scheduled(h.Backups, now)
 	if len(own) == 0 {
 		return nil
 	}
@@ -54,7 +55,12 @@ func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Tim
 			return fmt.Errorf("remove an old backup: %w", err)
 		}
 	}
-	logs, err := place.RemoveLog(own[removed].Info.Zxid)
+	all := slices.Clone(own)
+	for _, locked := range h.LockedBackups() {
+		all = append(all, locked.Backup)
+	}
+	all = scheduled(all, now)
+	logs, err := place.RemoveLog(min(own[removed].Info.Zxid, all[expired(s.o.Keep, all, now)].Info.Zxid))
 	if removed+logs > 0 {
 		s.o.Log.Info().Int("backups", removed).Int("logs", logs).Msg("removed old backups (backup.keep)")
 	}

@@ -29,16 +29,17 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 		return "", err
 	}
 	name := s.o.Keys.Name(bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store)))
+	throttled := paced{s.o.Keys.FS(fsys)}
 	var info file.Info
 	if bucket.IsURL(name) {
-		info, err = bucket.SaveEncryptedBackup(paced{fsys}, s.o.Keys, name, stream, stream.Bytes, nil)
+		info, err = bucket.SaveEncryptedBackup(throttled, s.o.Keys, name, stream, stream.Bytes, nil)
 		if err != nil && info.FileBytes > 0 { // retention would never see an unreadable object, and every retry would add one
 			disk.Discard(fsys, nil, name)
 		}
 	} else {
 		var stored io.Reader
 		if stored, err = s.o.Keys.Encrypt(stream); err == nil {
-			info, err = file.Save(s.o.Keys.FS(paced{fsys}), name, stored, nil)
+			info, err = file.Save(throttled, name, stored, nil)
 		}
 	}
 	if err != nil {

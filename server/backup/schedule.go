@@ -290,7 +290,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	s.repaired = false
 	var pruneErr error // it must not stop the archiving
 	if s.mustPrune {
-		pruneErr = s.prune(place, scheduled(h.Backups, now), now)
+		pruneErr = s.prune(place, h, now)
 		s.mustPrune = pruneErr != nil
 		if place, h, err = s.list(bucket.Mount(ctx, s.o.FS, s.o.Dir)); err != nil || place.Upto == lineage.Unlimited {
 			return cmp.Or(pruneErr, err)
@@ -371,10 +371,12 @@ func (s *Schedule) open(fsys disk.FS, cache *lineage.Cache) (archive.Place, *lin
 	return p, h, err
 }
 
-// due reports whether a backup is due, either by the schedule or because the current timeline has none yet.
+// due reports whether a backup is due, by the schedule or because the current timeline has none yet. The log is archived only from a
+// scheduled backup on, so a manual one does not replace the first.
 func (s *Schedule) due(h *lineage.History, now time.Time) bool {
 	last, ok := s.Last()
-	return !ok || Due(s.o.Every, last, now) || h.Backups[len(h.Backups)-1].Info.Zxid < h.Current().Start
+	return !ok || Due(s.o.Every, last, now) || len(scheduled(h.Backups, now)) == 0 ||
+		h.Backups[len(h.Backups)-1].Info.Zxid < h.Current().Start
 }
 
 // Due reports whether a backup is due at now, given the time of the last one.

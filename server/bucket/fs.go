@@ -296,11 +296,20 @@ func (m *mount) Remove(name string) error {
 	if !ok {
 		return m.FS.Remove(name)
 	}
-	defer m.changed(k)
-	return m.do("delete", k, func(c *s3.Client, o option) error {
+	err := m.do("delete", k, func(c *s3.Client, o option) error {
 		_, err := c.DeleteObject(m.ctx, &s3.DeleteObjectInput{Bucket: &k.bucket, Key: &k.path}, o)
 		return err
 	}, fs.ErrNotExist, fs.ErrPermission)
+	dir, base := k.parent()
+	m.mu.Lock()
+	if entries, listed := m.listings[dir]; listed && err == nil && !entries[base].IsDir { // the next removal then needs no new listing
+		m.listings[dir] = maps.Clone(entries)
+		delete(m.listings[dir], base)
+		k = dir
+	}
+	m.mu.Unlock()
+	m.changed(k)
+	return err
 }
 
 // Create implements disk.FS. It refuses a URL, which would otherwise become a local path.

@@ -60,12 +60,17 @@ func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept f
 	return SaveEncryptedBackup(fsys, nil, url, stream, size, accept)
 }
 
-// SaveEncryptedBackup is like SaveBackup, but encrypts the object unless keys is nil. The URL must then end in encryption.Suffix.
+// SaveEncryptedBackup is like SaveBackup, but encrypts the object unless keys is nil. The URL must then end in encryption.Suffix, and
+// fsys must read through keys.FS.
 func SaveEncryptedBackup(
 	fsys disk.FS, keys *encryption.Keys, url string, stream io.Reader, size int64, accept func(backup.Info) error,
 ) (backup.Info, error) {
 	target := fsys
-	if wrapper, ok := fsys.(interface{ Unwrap() disk.FS }); ok {
+	for {
+		wrapper, ok := target.(interface{ Unwrap() disk.FS })
+		if !ok {
+			break
+		}
 		target = wrapper.Unwrap()
 	}
 	write := func(w io.Writer) error {
@@ -84,9 +89,6 @@ func SaveEncryptedBackup(
 	}
 	if err := Put(target, url, keys.Size(size), func(w io.Writer) error { return keys.Write(w, write) }); err != nil {
 		return backup.Info{}, err
-	}
-	if keys != nil {
-		fsys = keys.FS(fsys)
 	}
 	info, err := backup.Verify(fsys, url)
 	switch {

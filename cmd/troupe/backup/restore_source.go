@@ -19,7 +19,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -130,7 +129,7 @@ func (r *restoreRun) rebuild(ctx context.Context, when archive.When) error {
 		return operate.Interrupted
 	case errors.Is(err, archive.ErrShared):
 		return fmt.Errorf("%w: select one with --from-ensemble ID", err)
-	case errors.Is(err, archive.ErrIncomplete) && !errors.Is(err, encryption.ErrKey):
+	case errors.Is(err, archive.ErrIncomplete):
 		return fmt.Errorf("%w; to give up the later transactions, pass that zxid as --at", err)
 	case err != nil:
 		return fmt.Errorf("%s: %w", r.file, err)

@@ -197,7 +197,7 @@ func (s *saveRun) checkObject(ctx context.Context, cmd *cobra.Command, url strin
 // upload streams the backup to a bucket.
 func (s *saveRun) upload(ctx context.Context, cmd *cobra.Command, url string, in *stream) error {
 	replaces := false
-	fsys := bucket.Mount(ctx, disk.OSFS{}, url)
+	fsys := s.keys.FS(bucket.Mount(ctx, disk.OSFS{}, url))
 	info, err := bucket.SaveEncryptedBackup(fsys, s.keys, url, in, in.total, func(next backup.Info) (err error) {
 		s.saved = &next
 		replaces, err = s.checkObject(ctx, cmd, url)

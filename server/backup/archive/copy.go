@@ -68,13 +68,12 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	if h.Detached() {
 		c.reportGap(to, p.Upto)
 	}
-	reach := cmp.Or(h.Reach(), lineage.Unlimited) // this server fills a gap in the copies of another
 	for _, l := range h.Archived {
 		if l.Dir == to || l.Dir == to+currentSuffix || len(l.Segments) == 0 {
 			continue
 		}
-		if end := l.Last(len(l.Segments) - 1); h.Usable(l, end) {
-			after = max(after, min(end, reach))
+		if end := l.Last(len(l.Segments) - 1); end > after && h.Usable(l, end) {
+			after = max(after, min(end, cmp.Or(h.Reach(end), end))) // this server fills a gap in the copies of another
 		}
 	}
 	own := h.Own
@@ -201,15 +200,14 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	if extends && existing.Size > 0 && size-existing.Size <= maxAppendBytes && txnlog.ExtendCopy(fsys, source, size, name) == nil {
 		return true, nil
 	}
+	_, plainErr := fsys.Stat(name)
 	if bucket.IsURL(name) {
 		err = p.upload(io.LimitReader(in, size), size, p.Keys.Name(name))
 	} else {
 		err = p.copyFile(io.LimitReader(in, size), p.Keys.Name(name))
 	}
-	if err == nil && p.Keys != nil && existing.Size > 0 {
-		if _, plainErr := fsys.Stat(name); plainErr == nil { // the start of the segment was archived without the key
-			err = disk.RemoveIfExists(fsys, name)
-		}
+	if err == nil && p.Keys != nil && plainErr == nil { // the start of the segment was archived without the key
+		err = disk.RemoveIfExists(fsys, name)
 	}
 	if err == nil && whole && !bucket.IsURL(name) {
 		err = disk.RemoveIfExists(p.Keys.FS(fsys), path.Join(to+currentSuffix, path.Base(name)))
@@ -223,15 +221,12 @@ func RemoveLog(fsys disk.FS, backups string, upto messages.Zxid) (removed int, e
 }
 
 // RemoveLog removes archived log segments that end at or before upto, the zxid of the oldest remaining backup. It keeps the files of
-// other ensembles and of abandoned branches, and those that follow a backup which no key decrypts.
+// other ensembles and of abandoned branches.
 func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
 	p = p.mounted()
 	h, err := p.open(nil)
 	if err != nil {
 		return 0, err
-	}
-	for _, locked := range h.LockedBackups() {
-		upto = min(upto, locked.Info.Zxid)
 	}
 	for _, l := range h.Archived {
 		for i, s := range l.Segments {

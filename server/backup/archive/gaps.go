@@ -43,9 +43,6 @@ func (p Place) gaps(ctx context.Context) (gaps []error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := line.KeyError(); err != nil {
-		return nil, err
-	}
 	w := &walker{place: p, line: line, log: line.Cursor()}
 	defer w.log.Close()
 	var oldest, newest messages.Zxid

@@ -23,7 +23,7 @@ func (p Place) upload(in io.Reader, size int64, to string) error {
 	if err := bucket.Put(p.FS, to, p.Keys.Size(size), func(w io.Writer) error { return p.Keys.Write(w, write) }); err != nil {
 		return err
 	}
-	if err := compare(p.Keys.FS(p.FS), to, sum); err != nil {
+	if err := p.compare(to, sum); err != nil {
 		if differs := (differsError{}); errors.As(err, &differs) && differs.size == size {
 			disk.Discard(p.FS, nil, to)
 		}
@@ -52,7 +52,7 @@ func (p Place) copyFile(in io.Reader, to string) error {
 		err = out.Sync()
 	}
 	if err = errors.Join(err, out.Close()); err == nil {
-		err = compare(p.Keys.FS(fsys), temp, sum)
+		err = p.compare(temp, sum)
 	}
 	if err == nil {
 		err = disk.Publish(fsys, temp, to)
@@ -76,7 +76,11 @@ type differsError struct{ size int64 }
 
 func (differsError) Error() string { return "the data read back differs from the data written" }
 
-func compare(fsys disk.FS, name string, want uint32) error {
+func (p Place) compare(name string, want uint32) error {
+	fsys := p.FS
+	if p.Keys != nil {
+		fsys = p.Keys.FS(fsys)
+	}
 	f, err := fsys.Open(name)
 	if err != nil {
 		return err

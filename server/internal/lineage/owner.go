@@ -109,9 +109,14 @@ func (h *History) openDirectory() error {
 	if err != nil {
 		return err
 	}
+	h.Listed = slices.Clone(backups)
+	for _, locked := range h.o.Cache.Locked(0, false) {
+		h.Listed = append(h.Listed, locked.Backup)
+	}
+	slices.SortStableFunc(h.Listed, func(a, b Backup) int { return cmp.Compare(a.Info.Zxid, b.Info.Zxid) })
 	logs, err := h.listArchived()
 	if err == nil && h.o.Store == nil {
-		h.ensemble, err = selectEnsemble(h.o.Dir, h.o.Ensemble, backups, logs)
+		h.ensemble, err = selectEnsemble(h.o.Dir, h.o.Ensemble, h.Listed, logs)
 	}
 	if err != nil {
 		return err
@@ -126,11 +131,6 @@ func (h *History) openDirectory() error {
 	h.Archived = slices.DeleteFunc(logs, func(l *Log) bool { return !owns(l.label.Ensemble, l.Directory) })
 	h.Backups = slices.DeleteFunc(slices.Clone(backups), func(b Backup) bool { return !owns(b.Info.Ensemble, b.directory) })
 	h.Foreign = len(backups) - len(h.Backups)
-	h.Listed = backups
-	for _, locked := range h.o.Cache.Locked(0, false) {
-		h.Listed = append(h.Listed, locked.Backup)
-	}
-	slices.SortStableFunc(h.Listed, func(a, b Backup) int { return cmp.Compare(a.Info.Zxid, b.Info.Zxid) })
 	h.shared = h.Foreign > 0 || len(unreadable) > 0 || len(h.Archived) < len(logs)
 	if h.Own != nil {
 		h.ownCopy = bucket.Join(h.o.Dir, logsName+"/"+h.Own.Directory.String())

@@ -32,7 +32,7 @@ func infoFromName(name string) backup.Info {
 	return backup.Info{Time: at, Ensemble: messages.EnsembleID(ensemble), Zxid: messages.Zxid(zxid)}
 }
 
-// Locked is a backup that no key decrypts. Its Info has only what its name shows.
+// Locked is a backup that no key decrypts. Its Path is only its name, and its Info has only what that shows.
 type Locked struct {
 	Backup
 	Err error
@@ -48,7 +48,7 @@ func (c *Cache) Locked(ensemble messages.EnsembleID, manual bool) (locked []Lock
 		}
 		info := infoFromName(name)
 		if (info.Ensemble == 0 && manual) || (info.Ensemble != 0 && (ensemble == 0 || info.Ensemble == ensemble)) {
-			locked = append(locked, Locked{Backup{Info: info}, err})
+			locked = append(locked, Locked{Backup{Path: name, Info: info}, err})
 		}
 	}
 	return locked
@@ -77,8 +77,8 @@ func (h *History) KeyError() error {
 // In a shared directory, the latter counts only if its server has saved one of the backups, because it may belong to another ensemble.
 func (h *History) UnreadableAfter(zxid messages.Zxid) error {
 	for _, locked := range h.LockedBackups() {
-		if locked.Info.Zxid > zxid {
-			return fmt.Errorf("a backup that may be later cannot be read: %w", locked.Err)
+		if locked.Info.Ensemble == 0 && locked.Info.Zxid > zxid {
+			return fmt.Errorf("a manual backup may be later (move it away if it is not): %w", locked.Err)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(h.o.Cache.backups)) {
