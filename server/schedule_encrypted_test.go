@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server/backup"
@@ -246,6 +247,45 @@ func TestLockedBackupKeepsItsLogUntilItExpires(t *testing.T) {
 		_, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir, Keys: both}, when, nil)
 		if (err == nil) != (saved < 3) {
 			t.Errorf("after %d further backups, a restore from the first one: %v", saved, err)
+		}
+	}
+}
+
+// Each segment in turn is damaged in its header, which also stands for any truncation of an encrypted file. The earlier ones stay usable.
+func TestUnreadableSegmentBlocksNoEarlierOne(t *testing.T) {
+	t.Parallel()
+	text, err := encryption.Generate()
+	disktest.Must(t, err)
+	reread := func() *encryption.Keys {
+		keys, err := encryption.Parse("keys", text)
+		disktest.Must(t, err)
+		return keys
+	}
+	for _, keys := range []*encryption.Keys{nil, reread()} {
+		s := newScheduled(t, config.Schedule{}, config.Retention{})
+		s.useKeys(backupDir, keys, 3)
+		s.checkAfter(0)
+		for range 3 {
+			s.finishSegment()
+		}
+		s.checkAfter(time.Minute)
+		for name := range s.stored(backupDir) {
+			start, isSegment := disk.ParseNumberedName("log.", strings.TrimSuffix(path.Base(name), ".age"))
+			if !isSegment {
+				continue
+			}
+			disktest.Flip(t, s.disk, name, 0, 1)
+			if keys != nil {
+				keys = reread() // without cached headers
+			}
+			before := archive.When{Zxid: messages.Zxid(start - 1)}
+			if _, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir, Keys: keys}, before, nil); err != nil {
+				t.Errorf("the state before %s: %v", name, err)
+			}
+			if err := s.newest(backupDir, keys); !errors.Is(err, archive.ErrIncomplete) || !strings.Contains(err.Error(), name) {
+				t.Errorf("the newest state with damage in %s: %v", name, err)
+			}
+			disktest.Flip(t, s.disk, name, 0, 1)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import "slices"
 
 // backupKeys checks that the leader encrypts its backups if any member would, and that every member can decrypt them.
 func (a *assessment) backupKeys() {
+	const remedy = "put all keys into one file, keep a copy of it elsewhere, and set it as backup.keyFile on all members; 0.6 ignores it"
 	leader := a.leader
 	if leader == nil || !leader.Backup.Configured {
 		return
@@ -13,11 +14,11 @@ func (a *assessment) backupKeys() {
 		switch f := m.Facts; {
 		case f == nil || a.foreign(f):
 		case len(leader.BackupKeys) > 0 && !slices.Contains(f.BackupKeys, leader.BackupKeys[0]) && f.Backup.Configured:
-			a.find(keyMissing, Degraded, m.ID, "%s lacks the key with which the leader encrypts backups, so it cannot restore them: add the "+
-				"leader's first key to its backup.keyFile", m.name())
+			a.find(keyMissing, Degraded, m.ID, "%s lacks the key with which the leader encrypts backups, so it cannot restore them: %s",
+				m.name(), remedy)
 		case len(leader.BackupKeys) == 0 && len(f.BackupKeys) > 0 && !a.has(notEncrypted, leader.ID):
-			a.find(notEncrypted, Degraded, leader.ID, "the leader, server %d, saves backups unencrypted, although %s has backup.keyFile: set it "+
-				"on all members", leader.ID, m.name())
+			a.find(notEncrypted, Degraded, leader.ID, "the leader, server %d, saves backups unencrypted, although %s has backup.keyFile: %s",
+				leader.ID, m.name(), remedy)
 		}
 	}
 }

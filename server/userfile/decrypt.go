@@ -2,6 +2,7 @@ package userfile
 
 import (
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/troupekeeper/troupe/server/backup/encryption"
@@ -29,6 +30,9 @@ func (in *Input) decrypt(keys *encryption.Keys, want Kind) error {
 	}
 	if n, err = plain.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return err
+	}
+	if kind, _ := detect(head[:n]); kind == Gzip || kind == Encrypted {
+		return fmt.Errorf("%s contains %s: pipe it through age -d", in.Name, kind)
 	}
 	in.file = decrypted{plain, in.file}
 	in.size = plain.Size()

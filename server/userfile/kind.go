@@ -45,6 +45,7 @@ var signatures = []struct {
 	{0, "TRPELOG\n", Log, "read it with troupe log dump"},
 	{0, `{"format":"troupe-export/`, Export, "read it with troupe cli import"},
 	{0, encryption.Magic, Encrypted, "pipe it through age -d"},
+	{0, "-----BEGIN AGE ENCRYPTED FILE", "an armored encrypted file", "pipe it through age -d"},
 	{0, "ZKSN", "a ZooKeeper snapshot", "pass its data directory to troupe import"},
 	{0, "ZKLG", "a ZooKeeper transaction log", "pass its data directory to troupe import"},
 	{0, gzipMagic, Gzip, "it is compressed twice, so pipe it through zcat"},

@@ -10,7 +10,7 @@ import (
 
 const (
 	flagName = "key-file"
-	variable = "TROUPE_BACKUP_KEY_FILE" // also the server's variable for backup.keyFile
+	variable = "TROUPE_AGE_KEY_FILE" // not that of backup.keyFile, which would override the zoo.cfg of a server in the same shell
 )
 
 // AddFlag adds the flag that Load reads.

@@ -142,7 +142,7 @@ func (i *initCommand) encryptBackups(cmd *cobra.Command) error {
 // exportBackupKey adds the line of the template to the file env, and keeps the user's edits.
 func (b *batch) exportBackupKey() {
 	const (
-		variable = "TROUPE_BACKUP_KEY_FILE"
+		variable = "TROUPE_AGE_KEY_FILE"
 		export   = "\nexport " + variable + `="$troupe_admin_dir/` + backupKeyFile + `"`
 		lastLine = "\nunset troupe_admin_dir"
 	)

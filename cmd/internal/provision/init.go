@@ -33,7 +33,7 @@ bootstrapExpect if the voters fall below or return to their original number, the
 them, admin/env and the Prometheus configuration. A new certificate has the aliases that all hosts share.
 
 With --encrypt-backups, the command creates the key file DIR/admin/backup.key, gives each host a copy and backup.keyFile, and makes
-admin/env export $TROUPE_BACKUP_KEY_FILE. Without HOST, it does that for the ensemble in DIR, and keeps an existing key file. Repeat
+admin/env export $TROUPE_AGE_KEY_FILE. Without HOST, it does that for the ensemble in DIR, and keeps an existing key file. Repeat
 it after you have added a key to that file, to update the hosts' copies. See troupe help backup-and-restore.
 
 With --follow-zookeeper, the members copy a running ZooKeeper, and also accept clients without TLS or a login. After troupe takeover,

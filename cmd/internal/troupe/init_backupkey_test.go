@@ -15,7 +15,7 @@ import (
 func checkBackupKey(t *testing.T, dir, key string, hosts ...string) {
 	t.Helper()
 	provisionedFiles(t, dir)
-	const script = `. "$1/admin/env" && cat "$TROUPE_BACKUP_KEY_FILE"`
+	const script = `. "$1/admin/env" && cat "$TROUPE_AGE_KEY_FILE"`
 	if r := cmdtest.Command(t, "sh", "-euc", script, "sh", dir).Run(); key == "" || r.Stdout != key {
 		t.Errorf("admin/env names the wrong key: %v", r)
 	}

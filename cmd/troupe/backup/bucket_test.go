@@ -68,7 +68,14 @@ func TestCommandsWithBucket(t *testing.T) {
 	fail(t, "uploaded but not verified", "save", dir+"/unverified.backup", admin)
 	for _, source := range []string{dir + "/large.backup", "large.backup"} {
 		for _, scope := range []string{"--path=", "--path=/app"} {
-			fail(t, "large.backup: InternalError: outage", "restore", source, scope, "--yes", admin)
+			var err error
+			servertest.Eventually(t, "the server has noticed that the previous upload was aborted", func() bool {
+				err = cmdtest.Run(t, New(), "restore", source, scope, "--yes", admin).Err
+				return !strings.Contains(fmt.Sprint(err), "another restore is in progress")
+			})
+			if !strings.Contains(fmt.Sprint(err), "large.backup: InternalError: outage") {
+				t.Errorf("restore %s %s: %v", source, scope, err)
+			}
 		}
 	}
 

@@ -3,6 +3,7 @@ package dump
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"path"
@@ -111,6 +112,9 @@ func checkArchived(ctx context.Context, fsys disk.FS, file string, sum *segmentS
 		return nil
 	})
 	damage := s.found.damage
+	if errors.As(err, &damage) { // an encrypted file that fails authentication
+		err = nil
+	}
 	for _, n := range s.found.notices {
 		if strings.HasSuffix(dir, "-current") && n.CutOff && n.Intact == 0 {
 			fmt.Fprintf(out, "notice: the update of %s at byte %d is in progress or was interrupted\n", file, n.Offset)

@@ -122,6 +122,8 @@ func printSegments(out io.Writer, fsys disk.FS, place Place, segments []txnlog.S
 		bytes := "gone"
 		if info, err := fsys.Stat(cmp.Or(place.File, seg.Path)); err == nil { // a copy is listed under its original name
 			bytes = messages.FormatSize(info.Size)
+		} else if errors.Is(err, disk.ErrDamaged) {
+			bytes = "-"
 		}
 		sum := sums[seg.Path]
 		if sum == nil || sum.count == 0 {

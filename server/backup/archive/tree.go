@@ -78,13 +78,16 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	w := &walker{place: p, line: line, log: line.Cursor(), timeout: lineage.LogTimeout}
 	defer w.log.Close()
 	s, err := w.treeAt(ctx, when, progress)
-	switch locked := line.KeyError(); {
-	case err == nil || locked == nil || errors.Is(err, encryption.ErrKey) || ctx.Err() != nil:
+	if err == nil || errors.Is(err, encryption.ErrKey) || errors.Is(err, disk.ErrDamaged) || ctx.Err() != nil {
 		return s, err
-	case len(line.Bases) == 0:
-		return nil, locked
+	}
+	switch skipped := cmp.Or(line.KeyError(), line.UnreadableAfter(w.log.At())); { // a skipped file may be the cause
+	case skipped == nil || errors.Is(err, skipped):
+		return nil, err
+	case len(line.Bases) == 0 && errors.Is(skipped, encryption.ErrKey):
+		return nil, skipped
 	default:
-		return nil, fmt.Errorf("%w; %w", err, locked)
+		return nil, fmt.Errorf("%w; %w", err, skipped)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
@@ -85,7 +86,11 @@ func (w *walker) next(ctx context.Context) (*step, error) {
 		return &step{restore: &t}, nil
 	}
 	if next, more := w.log.Resume(); more {
-		return nil, &gapError{after: at, next: next, reason: cmp.Or(w.line.UnreadableSegments(at)...)}
+		reason := cmp.Or(w.line.UnreadableSegments(at)...)
+		if damage, ok := errors.AsType[*disk.DamageError](w.log.Damage()); ok && reason == nil && damage.Offset > 0 { // 0 is a missing file
+			reason = fmt.Errorf("%s is damaged at byte %d: %s", damage.File, damage.Offset, damage.What)
+		}
+		return nil, &gapError{after: at, next: next, reason: reason}
 	}
 	if w.place.Store != nil && at < w.place.Upto {
 		reason := w.log.Damage()

@@ -20,7 +20,8 @@ func (k *Keys) Decrypt(name string, stored io.ReaderAt, size int64) (*io.Section
 	}
 	plain, plainSize, err := age.DecryptReaderAt(source{stored}, size, k.ring.Load().identities...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
-		return nil, fmt.Errorf("%s %w with a key that %s does not have: add that key to the end of the key file", name, ErrKey, k.file)
+		return nil, fmt.Errorf("%s %w with a key that %s does not have, or its header is damaged: add that key to the end of the key file",
+			name, ErrKey, k.file)
 	}
 	if err != nil {
 		return nil, describe(name, 0, err)
@@ -29,7 +30,7 @@ func (k *Keys) Decrypt(name string, stored io.ReaderAt, size int64) (*io.Section
 }
 
 func errNoKey(name string) error {
-	return fmt.Errorf("%s %w, but no key file is set: a server needs backup.keyFile, and a command --key-file or TROUPE_BACKUP_KEY_FILE",
+	return fmt.Errorf("%s %w, but no key file is set: a server needs backup.keyFile, and a command --key-file or TROUPE_AGE_KEY_FILE",
 		name, ErrKey)
 }
 

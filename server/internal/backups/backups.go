@@ -112,8 +112,8 @@ func shortened(schedule *backup.Schedule) []feature.Finding {
 	return []feature.Finding{{
 		Code: "backup_history_shortened",
 		Text: "the backup history was shortened at " + stamp(at) + ": either old backups or logs were removed to leave disk space " +
-			"for the data (enlarge the disk or move backup.dir), or the server purged log files before they were copied (keep more " +
-			"snapshots or use a faster backup.dir), or a log file is unreadable",
+			"for the data (enlarge the disk or move backup.dir), or the server purged log files before they were copied (backup.dir " +
+			"was unavailable or slow; keep more snapshots), or a log file is unreadable",
 	}}
 }
 

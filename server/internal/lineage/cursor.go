@@ -77,7 +77,7 @@ func (h *History) segmentEnd(at messages.Zxid) messages.Zxid {
 	for _, l := range h.logsAt(at) {
 		s := l.segmentAt(at)
 		end := messages.Zxid(txnlog.ClosingZxid(l.fs, txnlog.Segment{Path: s.Path, First: uint64(s.First)}, uint64(l.Directory)))
-		if end > at && h.Usable(l, s.First) && h.Usable(l, end) && len(l.skipped) == 0 { // an unreadable header blocks earlier segments too
+		if end > at && h.Usable(l, s.First) && h.Usable(l, end) && (l != h.Own || len(l.skipped) == 0) { // see hideSkipped
 			return end
 		}
 	}

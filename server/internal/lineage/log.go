@@ -3,6 +3,7 @@ package lineage
 import (
 	"errors"
 	"io/fs"
+	"path"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -25,8 +26,34 @@ type Log struct {
 
 // skippedSegment is a segment whose header is unreadable, or that was removed during the scan.
 type skippedSegment struct {
-	last messages.Zxid // the zxid before the next segment or, without one, its own first zxid
-	err  error
+	path   string
+	last   messages.Zxid // the zxid before the next segment or, without one, its own first zxid
+	newest bool
+	err    error
+}
+
+// hideSkipped makes the unreadable segments look missing. A reader opens all segments after its position, so one of them would otherwise
+// block the earlier ones too.
+func (l *Log) hideSkipped() {
+	var names []string
+	for _, s := range l.skipped {
+		if !errors.Is(s.err, fs.ErrNotExist) {
+			names = append(names, path.Base(s.path))
+		}
+	}
+	l.fs = hidingFS{l.fs, names}
+}
+
+// hidingFS omits some names from its listings.
+type hidingFS struct {
+	disk.FS
+	hidden []string
+}
+
+// ReadDir implements disk.FS.
+func (h hidingFS) ReadDir(dir string) ([]string, error) {
+	names, err := h.FS.ReadDir(dir)
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(h.hidden, name) }), err
 }
 
 // Segment is one file of a Log.

@@ -165,6 +165,7 @@ func (h *History) listArchived() (logs []*Log, err error) {
 		}
 		if foreign := wanted != 0 && l.label.Ensemble != 0 && l.label.Ensemble != wanted; err == nil && !foreign {
 			err = h.o.Cache.listSegments(l)
+			l.hideSkipped()
 		}
 		switch {
 		case err == nil:

@@ -12,7 +12,6 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/backup/encryption"
 )
 
@@ -89,12 +88,10 @@ func (h *History) UnreadableAfter(zxid messages.Zxid) error {
 		}
 	}
 	for _, l := range h.Archived {
-		files, err := txnlog.ListSegments(l.fs, l.Dir)
-		if len(files) > 0 {
-			_, _, err = txnlog.ReadLinks(l.fs, files[len(files)-1])
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
+		for _, s := range l.skipped {
+			if s.newest && !errors.Is(s.err, fs.ErrNotExist) {
+				return s.err
+			}
 		}
 	}
 	for _, directory := range slices.Sorted(maps.Keys(h.unreadableLogs)) {

@@ -97,9 +97,10 @@
 {{ include "troupe.secretVariable" (list "AWS_ACCESS_KEY_ID" (tpl . $) "AWS_ACCESS_KEY_ID") }}
 {{ include "troupe.secretVariable" (list "AWS_SECRET_ACCESS_KEY" (tpl . $) "AWS_SECRET_ACCESS_KEY") }}
 {{- end }}
-{{- /* Unlike a line in zoo.cfg, the variable also applies to the commands in the pod. */}}
+{{- /* The first variable is for the server, and the second for the commands in the pod. */}}
 {{- if (.Values.backup.encryption).existingSecret }}
 - {name: TROUPE_BACKUP_KEY_FILE, value: /etc/troupe-backup/backup.key}
+- {name: TROUPE_AGE_KEY_FILE, value: /etc/troupe-backup/backup.key}
 {{- end }}
 {{- with .Values.jvmFlags }}
 - {name: JVMFLAGS, value: {{ quote . }}}

@@ -14,7 +14,7 @@
 
 # Encrypted backups
 - values: {backup: {encryption: {existingSecret: "{{ .Release.Name }}-key"}}}
-  has: ['secretName: "zk-key"', "mountPath: /etc/troupe-backup,", "TROUPE_BACKUP_KEY_FILE, value: /etc/troupe-backup/backup.key"]
+  has: ['secretName: "zk-key"', "mountPath: /etc/troupe-backup,", TROUPE_BACKUP_KEY_FILE, TROUPE_AGE_KEY_FILE]
   lacks: [subPath]
 - {values: {backup: {enabled: true, encryption: null}}, lacks: [TROUPE_BACKUP_KEY_FILE, backup-key]}
 
