@@ -30,6 +30,7 @@ type liveness struct {
 	oldCopies       map[*server]medium
 	stale           *staleMachine // nil: there is none
 	repeating       bool          // a fault keeps changing; clearing this leaves its machine as it is
+	hadFaultyLink   []*server     // the end of an earlier partition may have repaired the link since
 	probes          []*probe
 	acknowledged    []acknowledgment // in zxid order
 }

@@ -155,7 +155,11 @@ func (l *liveness) checkProgress() {
 // down after three times syncLimit if it knows no healthy quorum. With a faulty link, it may find that quorum at the last moment, and the
 // member may notice the end of the term only by its own lag.
 func (l *liveness) stallLimit(leader *server) time.Duration {
-	if slices.ContainsFunc(l.healthy, func(s *server) bool { return l.cutOff(s, leader.id) }) {
+	cutOff := func(s *server) bool { return l.cutOff(s, leader.id) }
+	if !slices.Contains(l.hadFaultyLink, leader) && slices.ContainsFunc(l.healthy, cutOff) {
+		l.hadFaultyLink = append(l.hadFaultyLink, leader)
+	}
+	if slices.Contains(l.hadFaultyLink, leader) {
 		return 3*l.plan.syncTime() + zab.TransferLimit + l.lagLimit()
 	}
 	return max(l.plan.syncTime()+zab.TransferLimit, 3*l.plan.syncTime()) + 2*l.plan.tick
