@@ -249,6 +249,29 @@ func TestLockedBackupKeepsItsLogUntilItExpires(t *testing.T) {
 			t.Errorf("after %d further backups, a restore from the first one: %v", saved, err)
 		}
 	}
+	if _, err := archive.Gaps(t.Context(), second.FS(s.disk), backupDir); !errors.Is(err, encryption.ErrKey) {
+		t.Errorf("the search for gaps without the first key: %v", err)
+	}
+}
+
+// The key is lost. The files that it leaves behind must not block a restore of the later ones, whatever retention removes.
+func TestLostKeyBlocksNoLaterState(t *testing.T) {
+	first, second, _ := keyRings(t)
+	inEachStore(t, func(s *scheduled, dir string) {
+		s.useKeys(dir, first, 1)
+		s.checkAfter(0)
+		s.finishSegment()
+		s.checkAfter(time.Minute)
+		s.useKeys(dir, second, 1)
+		s.checkAfter(0)
+		for range 3 {
+			s.write()
+			for _, wait := range []time.Duration{time.Minute, time.Hour} {
+				s.checkAfter(wait)
+				disktest.Must(s.T, s.newest(dir, second))
+			}
+		}
+	})
 }
 
 // Each segment in turn is damaged in its header, which also stands for any truncation of an encrypted file. The earlier ones stay usable.

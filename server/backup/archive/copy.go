@@ -230,7 +230,7 @@ func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
 	}
 	for _, l := range h.Archived {
 		for i, s := range l.Segments {
-			if last := l.Last(i); last == 0 || last > upto || !h.Usable(l, last) {
+			if last := l.Last(i); last == 0 || last > upto || !h.Usable(l, last) || l.BoundsUnreadable(i) {
 				continue
 			}
 			if err := disk.RemoveIfExists(p.Keys.FS(p.FS), s.Path); err != nil {

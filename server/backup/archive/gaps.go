@@ -43,6 +43,11 @@ func (p Place) gaps(ctx context.Context) (gaps []error, err error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, locked := range line.LockedBackups() {
+		if locked.Info.Ensemble != 0 { // the log must be complete from the oldest scheduled backup on
+			return nil, locked.Err
+		}
+	}
 	w := &walker{place: p, line: line, log: line.Cursor()}
 	defer w.log.Close()
 	var oldest, newest messages.Zxid

@@ -95,9 +95,6 @@ func (w *walker) treeAt(ctx context.Context, when When, progress func(persistenc
 	zxid, newest := when.Zxid, false
 	if !when.Time.IsZero() {
 		zxid, newest, err = w.find(ctx, when.Time)
-		if newest && w.place.Store == nil {
-			err = w.checkEnd(zxid)
-		}
 		if err != nil {
 			return nil, fmt.Errorf("reconstruct the state at %s: %w", when.Time.Local().Format(timeLayout), err)
 		}
@@ -122,6 +119,7 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 		return nil, fmt.Errorf("%w; a backup of that branch can be restored by name", err)
 	}
 	err := w.tooOld("from before that transaction")
+	var skipped error
 	for i := len(w.line.Bases) - 1; i >= 0; i-- {
 		b := &w.line.Bases[i]
 		if b.Zxid > zxid {
@@ -130,13 +128,18 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 		t, bad := w.place.load(b, progress)
 		if errors.Is(bad, disk.ErrDamaged) {
 			err = bad
+			skipped = cmp.Or(skipped, bad)
 			continue // an older snapshot or backup plus the log yields the same state
 		}
 		if bad != nil {
 			return nil, bad
 		}
 		w.log.MoveTo(b.Zxid)
-		return w.apply(ctx, t, b.Time, zxid, progress)
+		state, err := w.apply(ctx, t, b.Time, zxid, progress)
+		if err != nil && skipped != nil {
+			err = fmt.Errorf("%w; a later starting point was skipped: %w", err, skipped)
+		}
+		return state, err
 	}
 	return nil, err
 }

@@ -132,6 +132,8 @@ func (w *walker) find(ctx context.Context, at time.Time) (zxid messages.Zxid, ne
 		s, err := w.next(ctx)
 		var gap *gapError
 		switch {
+		case errors.Is(err, io.EOF) && w.place.Store == nil:
+			return zxid, !postdated, w.checkEnd(w.log.At())
 		case errors.Is(err, io.EOF):
 			return zxid, !postdated, nil
 		case errors.As(err, &gap):

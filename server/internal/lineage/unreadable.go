@@ -89,7 +89,7 @@ func (h *History) UnreadableAfter(zxid messages.Zxid) error {
 	}
 	for _, l := range h.Archived {
 		for _, s := range l.skipped {
-			if s.newest && !errors.Is(s.err, fs.ErrNotExist) {
+			if !errors.Is(s.err, fs.ErrNotExist) && s.newest && !h.continuesAfter(l.Directory, s.last) {
 				return s.err
 			}
 		}
@@ -101,3 +101,13 @@ func (h *History) UnreadableAfter(zxid messages.Zxid) error {
 	}
 	return nil
 }
+
+// continuesAfter reports whether a server has archived a readable segment that starts after a zxid, in any of its directories.
+func (h *History) continuesAfter(directory messages.DirectoryID, zxid messages.Zxid) bool {
+	return slices.ContainsFunc(h.Archived, func(l *Log) bool {
+		return l.Directory == directory && len(l.Segments) > 0 && l.Segments[len(l.Segments)-1].First > zxid
+	})
+}
+
+// BoundsUnreadable reports whether segment i is the last proof that the log's unreadable segments do not hold the newest state.
+func (l *Log) BoundsUnreadable(i int) bool { return i == len(l.Segments)-1 && len(l.skipped) > 0 }
