@@ -79,7 +79,8 @@ func (w *World) damageOne() bool {
 	}
 	if w.rand.IntN(2) == 0 {
 		l := s.life
-		s.stop(func() { hurt(l.cutting) }) // the power may fail before the server has closed its log
+		// The power may fail before the server has closed its log. A server that never had a role may not have opened it since a crash.
+		s.stop(func() { hurt(l.cutting || l.tree == nil) })
 		return true
 	}
 	s.cutPower(false)
