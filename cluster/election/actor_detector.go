@@ -130,7 +130,8 @@ func (a *electionActor) afterElection(ctx actor.Context) {
 		d.SetRole(own.Vote.Leader, own.Round)
 		a.detector.renewals.Unavailable.Store(a.detector.noRenewals[own.Vote.Leader])
 	}
-	out := d.Update(detector.Ensemble{Rules: a.core.servers.rules, HasNextLeader: a.core.hasNextLeader}, a.now())
+	known := detector.Ensemble{Rules: a.core.servers.rules, HasNextLeader: a.core.hasNextLeader, Superseded: a.core.hasSupersededLeader()}
+	out := d.Update(known, a.now())
 	a.detector.Publish(out.Lease, out.Status)
 	for _, s := range out.Sends {
 		if l, found := a.links[s.To]; found {
@@ -181,4 +182,14 @@ func (d *detectorDriver) stopTimer() {
 func (e *Election) hasNextLeader(id messages.ServerID) bool {
 	n, own := e.servers.heard[id], e.outbox.notification
 	return n != nil && own != nil && n.State != messages.Looking && n.Vote.Leader != own.Vote.Leader && n.Round > own.Round
+}
+
+// hasSupersededLeader reports whether this server's leader announces an earlier epoch than the one in this server's own vote.
+func (e *Election) hasSupersededLeader() bool {
+	own := e.outbox.notification
+	if own == nil || own.State == messages.Looking {
+		return false
+	}
+	leader := e.servers.heard[own.Vote.Leader]
+	return leader != nil && leader.State == messages.Leading && leader.Vote.Epoch < e.settings.own.Epoch
 }

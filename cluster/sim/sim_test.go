@@ -82,6 +82,15 @@ func TestOperator(t *testing.T) {
 		47500697, 1798754365450)
 }
 
+// In this run, the successor of a partitioned leader ends its own term, and then joins the old leader. It must not renew that one's lease.
+func TestReplacedLeaderGetsNoLease(t *testing.T) {
+	slowtest.Mark(t)
+	r := sim.Run(sim.Placed(sim.WithStatusCheck(sim.WithOperator(sim.Options{Seed: 7001853})), true))
+	if r.Property != "" {
+		t.Errorf("the run violates %s; replay it with -run TestOperator -distant -seed 7001853", r.Property)
+	}
+}
+
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {

@@ -24,6 +24,8 @@ type Ensemble struct {
 	Rules []quorum.Rule // a quorum must satisfy all; never empty
 	// HasNextLeader reports whether a server has another leader than this one, from a later election.
 	HasNextLeader func(messages.ServerID) bool
+	// Superseded reports that this server's leader announces an earlier epoch than this server has served in.
+	Superseded bool
 }
 
 // Output is the result of Update.
@@ -86,6 +88,8 @@ type Detector struct {
 	lease     *lease            // nil unless this server leads
 	watch     *watch            // nil if it leads, or has had no heartbeat since its role began
 	departure departure
+
+	superseded bool // see Ensemble
 }
 
 type suspicion struct {
@@ -182,6 +186,7 @@ func (d *Detector) heartbeat(m *messages.Heartbeat, now int64) {
 
 // Update draws the conclusions from the inputs and the time. It must be called after each input, and at Output.WakeAt.
 func (d *Detector) Update(e Ensemble, now int64) Output {
+	d.superseded = e.Superseded
 	switch {
 	case d.lease != nil:
 		d.out.Lease = d.lease.update(e.Rules, now)

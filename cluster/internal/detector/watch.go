@@ -49,7 +49,7 @@ func (w *watch) heartbeat(m *messages.Heartbeat, now int64) {
 		w.lapsedAt = max(now-m.LapsedMs, 1)
 	}
 	w.heard(now, now)
-	if w.follows() {
+	if w.follows() && !w.d.superseded {
 		w.d.send(w.leader, &messages.HeartbeatAck{From: w.d.o.Self, Term: m.Term, SentMs: m.SentMs, TimeoutMs: m.TimeoutMs})
 	}
 }
