@@ -41,6 +41,8 @@ func (w *diskWaits) longest() int64  { return max(w.peak, w.previousPeak) }
 type learnerDisk struct {
 	waits  diskWaits
 	shared bool // the learner was last notified that its fault is shared
+	// catchUpUntil is the time until which its log may lag. Shared disks recover one after another, and the last one has a backlog.
+	catchUpUntil int64
 	// hadSpace is true if the learner has reported free space after it had logged the transaction spaceAt.
 	hadSpace bool
 	spaceAt  messages.Zxid
@@ -65,6 +67,9 @@ func (h *leaderHealth) compareDisks() {
 		if shared := h.isShared(&s.disk.waits); shared != s.disk.shared {
 			s.disk.shared = shared
 			l.send(ToLearner, s.id, faultShared{shared})
+		}
+		if s.disk.shared {
+			s.disk.catchUpUntil = h.progress.now + l.limits.lagLimit()
 		}
 	})
 }

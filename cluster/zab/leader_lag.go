@@ -91,7 +91,7 @@ func (h *leaderHealth) lags(s *learnerState) string {
 	switch {
 	case s.beat < h.progress.before(limit).beat:
 		return "it receives the leader's messages more than syncLimit late"
-	case !s.observer && !s.disk.shared && s.acked < h.progress.before(2*limit).committed:
+	case !s.observer && h.progress.now > s.disk.catchUpUntil && s.acked < h.progress.before(2*limit).committed:
 		return "its transaction log is more than twice syncLimit behind the commits"
 	}
 	return ""
