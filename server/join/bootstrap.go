@@ -26,6 +26,7 @@ type Bootstrap struct {
 	Expect   int // bootstrapExpect; if 0, the first host founds the ensemble alone
 	Pod      int // its StatefulSet ordinal, or -1
 
+	ips       []string // the addresses of this machine
 	rounds    int
 	started   int64            // time of the first round
 	notFirst  bool             // this server is not the first host
@@ -85,7 +86,7 @@ func (b *Bootstrap) Presence() Presence {
 		Waiting: &waitingState{
 			Line: b.Line.String(), Expect: b.Expect, Standing: b.Standing, Seed: b.Seed, Known: b.contacted, Promise: b.promise,
 			Founder: b.Expect > 0 && !b.Observer && b.Pod < b.Expect && (b.Standing != Stored || b.listening),
-			Peers:   slices.Sorted(maps.Keys(b.peers)),
+			Peers:   slices.Sorted(maps.Keys(b.peers)), IPs: b.ips,
 		},
 	}
 }

@@ -68,7 +68,7 @@ func (c *Candidate) Listen() {
 	}
 	c.bootstrap = Bootstrap{
 		Process: c.Process, Hosts: c.Hosts, Line: c.Line, Standing: c.Standing, Seed: c.Seed, Observer: c.Observer,
-		Expect: c.BootstrapExpect, Pod: c.Pod,
+		Expect: c.BootstrapExpect, Pod: c.Pod, ips: machineIPs(),
 	}
 	handleLook(c.Calls, newGate(c.Token, c.Log), func(by Presence) (own Presence) {
 		c.decide(func(b *Bootstrap, now int64) { own = b.Asked(by, now) })

@@ -14,14 +14,31 @@ func sameFamily(a, b Sighting) bool {
 	return strings.HasPrefix(a.Address, "[") == strings.HasPrefix(b.Address, "[")
 }
 
-// markOwners attributes each silent address of one host to the waiting server that has responded in the other family, and whose own name
-// resolves to that address. The lookup function returns the IP addresses of a name.
+// maxPublishedIPs bounds the size of a Presence on a machine with many addresses, such as a node of Kubernetes.
+const maxPublishedIPs = 64
+
+// machineIPs returns the addresses of this machine that a shared name could list.
+func machineIPs() (ips []string) {
+	addresses, _ := net.InterfaceAddrs() // without them, only names attribute silent addresses
+	for _, a := range addresses {
+		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && len(ips) < maxPublishedIPs {
+			ips = append(ips, n.IP.String())
+		}
+	}
+	return ips
+}
+
+// markOwners attributes each silent address of one host to the waiting server that has responded in the other family, and whose machine
+// or own name has that address. The lookup function returns the IP addresses of a name.
 func markOwners(list []Sighting, lookup func(name string) []string) {
 	for i, silent := range list {
 		ip, _, _ := net.SplitHostPort(silent.Address)
 		for _, s := range list {
 			line, waits := lineOf(s.Presence)
-			if silent.Presence.Process == 0 && waits && !sameFamily(s, silent) && slices.Contains(lookup(line.Addresses[0].Host), ip) {
+			if silent.Presence.Process != 0 || !waits || sameFamily(s, silent) {
+				continue
+			}
+			if slices.Contains(s.Presence.Waiting.IPs, ip) || slices.Contains(lookup(line.Addresses[0].Host), ip) {
 				list[i].owner = s.Presence.Process
 			}
 		}
@@ -30,7 +47,7 @@ func markOwners(list []Sighting, lookup func(name string) []string) {
 
 // otherFamilyResponds reports whether a silent address without a known owner is presumed to belong to a server that has responded. That
 // requires that the host's servers respond only in the other family, and that each such address can be that of a different server. It
-// covers servers whose own names have only one family. A host with one server names a machine, which may have any number of addresses.
+// covers translated addresses and earlier releases. A host with one server names a machine, which may have any number of addresses.
 func otherFamilyResponds(round []Sighting, silent Sighting) bool {
 	unowned := 0
 	servers := map[uint64]bool{}

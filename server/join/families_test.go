@@ -119,3 +119,25 @@ func TestMachineWithSeveralAddressesInTheOtherFamilyBootstraps(t *testing.T) {
 		t.Error("a second IPv6 address of the only server's host prevents the bootstrap")
 	}
 }
+
+func TestMachinesWithSeveralAddressesInTheOtherFamily(t *testing.T) {
+	for _, memberIsDown := range []bool{false, true} {
+		w := newModel(t, 3, 1, "all")
+		var round []Sighting
+		for i, n := range w.nodes {
+			n.b.ips = []string{fmt.Sprint("10.0.0.", i+1), fmt.Sprint("fd00::", i+1), fmt.Sprint("fd01::", i+1)}
+			for _, ip := range n.b.ips {
+				round = append(round, Sighting{Host: "all", Address: net.JoinHostPort(ip, "3888")})
+			}
+			round[3*i].Presence = n.b.Presence()
+		}
+		if memberIsDown {
+			round = append(round, Sighting{Host: "all", Address: "[fd00::9]:3888"})
+		}
+		markOwners(round, func(string) []string { return nil })
+		b := w.nodes[0].b
+		if _, blocked := b.obstacle(round, b.findings(round, 0)); blocked != memberIsDown {
+			t.Errorf("a member is down: %v, but the bootstrap is blocked: %v", memberIsDown, blocked)
+		}
+	}
+}

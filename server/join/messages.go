@@ -59,6 +59,7 @@ type waitingState struct {
 	Known    bool     `json:"known"`           // it has evidence of an existing ensemble
 	Peers    []string `json:"peers,omitempty"` // election addresses of the servers that it has seen recently
 	Promise  proposal `json:"promise,omitzero"`
+	IPs      []string `json:"ips,omitempty"` // addresses of its machine; see markOwners
 }
 
 // proposal is one attempt to found an ensemble. The zero value means no proposal.
