@@ -113,8 +113,8 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 // pastedRoutes are the routes, besides those of commands and of the console, whose URLs operators pass as the address of the port.
 var pastedRoutes = []string{"", "/status", "/metrics", "/members", "/healthz", "/livez", "/readyz", "/safe-to-stop"}
 
-// namedPort returns the port in o.Admin. A path in that address is the prefix of a proxy, unless it is known to be a route. Dropping a
-// mistyped prefix would send the request to whatever the proxy serves at its root, which may be another ensemble.
+// namedPort returns the port in o.Admin. A path in that address is the prefix of a proxy, unless it is a route or the server itself does
+// not know it. Dropping a mistyped prefix would send the request to whatever the proxy serves at its root, which may be another ensemble.
 func namedPort(ctx context.Context, o Options) (*Port, error) {
 	base, err := baseURL(o.Admin)
 	_, path, _ := strings.Cut(strings.Replace(o.Admin, "://", "", 1), "/")
@@ -123,17 +123,22 @@ func namedPort(ctx context.Context, o Options) (*Port, error) {
 		prefix, _, _ = strings.Cut(prefix, end)
 	}
 	prefix = strings.TrimRight(prefix, "/")
-	if err == nil && !slices.Contains(pastedRoutes, prefix) && !servesCommands(ctx, o.HTTP, base+prefix) {
+	if err == nil && !slices.Contains(pastedRoutes, prefix) && isPrefix(ctx, o.HTTP, base+prefix) {
 		base += prefix
 	}
 	return &Port{base: base, http: o.HTTP}, err
 }
 
-// servesCommands reports whether a URL is that of admin.commandURL.
-func servesCommands(ctx context.Context, c *http.Client, base string) bool {
-	ctx, cancel := dns.WithTimeout(clientport.Anonymously(ctx), findTimeout)
+// isPrefix reports whether a URL may be that of a proxy: it is not admin.commandURL, and no server rejects it without a sign of a proxy.
+func isPrefix(ctx context.Context, c *http.Client, base string) bool {
+	ctx, cancel := dns.WithTimeout(ctx, findTimeout)
 	defer cancel()
-	return (&Port{base: base, http: c}).Get(ctx, "/ruok", nil, &struct{}{}) == nil
+	p := &Port{base: base, http: c}
+	var e *Error
+	if errors.As(p.Get(ctx, "/healthz", nil, nil), &e) && e.Status == http.StatusNotFound && !e.proxied {
+		return false
+	}
+	return p.Get(clientport.Anonymously(ctx), "/ruok", nil, &struct{}{}) != nil
 }
 
 // FindClientPort returns one of the client ports in o.Servers that accepts operator requests, or a *NotFoundError. If a server refuses

@@ -27,6 +27,8 @@ type Error struct {
 	Text   string
 	Port   string
 	Code   errcode.Code
+
+	proxied bool // a header of the response names a proxy
 }
 
 // Error implements error.
@@ -98,6 +100,7 @@ func (p *Port) send(ctx context.Context, q request) (*http.Response, error) {
 	}
 	e := &Error{Status: resp.StatusCode, Text: errorText(resp, text), Port: p.String()}
 	e.Code = cmp.Or(errcode.Code(resp.Header.Get(errcode.Header)), errcode.OfText(e.Text))
+	e.proxied = (by != "" && !strings.HasPrefix(by, "Jetty")) || resp.Header.Get("Via") != ""
 	return nil, e
 }
 
