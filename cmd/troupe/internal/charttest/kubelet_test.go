@@ -54,7 +54,11 @@ func (k *kubelet) start() {
 	all.Go(func() {
 		for tick := time.Tick(200 * time.Millisecond); k.t.Context().Err() == nil; <-tick {
 			var list struct{ Items []pod }
-			k.report(call(http.MethodGet, k.path("pods"), nil, &list))
+			if err := call(http.MethodGet, k.path("pods"), nil, &list); err != nil {
+				k.report(err)
+				continue
+			}
+			k.stopVanished(list.Items)
 			for _, p := range list.Items {
 				k.reconcile(p, &all)
 			}
@@ -75,6 +79,17 @@ func (k *kubelet) start() {
 func (k *kubelet) report(err error) {
 	if err != nil && !errors.Is(err, errNotFound) && !errors.Is(err, errConflict) {
 		k.t.Error(err)
+	}
+}
+
+// stopVanished terminates the pods that were removed without a grace period, as happens when a deletion races with the binding.
+func (k *kubelet) stopVanished(listed []pod) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, r := range k.pods {
+		if !slices.ContainsFunc(listed, func(p pod) bool { return p.Metadata.UID == r.Metadata.UID }) {
+			r.terminate()
+		}
 	}
 }
 

@@ -38,6 +38,8 @@ func TestRollbackOfCrashingPods(t *testing.T) {
 	r.settle(2)
 	r.upgrade("configuration=initLimit=invalid,serviceAccount.name=renamed")
 	r.awaitPods(0, 1)
+	r.kubectl("delete", "pod", "zk-troupe-1", "--force", "--grace-period=0") // the Job's deletion can have the same effect
+	r.awaitPods(0, 1)
 	check(t, r.rollBack("1", "--wait"))
 	r.settle(2)
 }
