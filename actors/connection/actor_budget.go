@@ -89,7 +89,10 @@ func (a *connActor) account(ctx actor.Context) {
 	} else if a.core.cause.reason == "" { // a failed write also ends the wait, but the report of the end needs the evidence
 		a.stats.Unread.Store(0)
 	}
-	a.stats.Queued.Store(int64(a.core.queued() + a.core.delays.queue.Len()))
+	if n := int64(a.core.queued() + a.core.delays.queue.Len()); n > 0 || a.stats.Queued.Load() > 0 {
+		a.stats.Queued.Store(n)
+		a.stats.Limited.Store(a.core.delays.queue.Len() > 0)
+	}
 }
 
 // readsItsReplies reports whether the client is still taking its pending output, and has requested most of it.

@@ -41,6 +41,7 @@ type ConnStats struct {
 	Unread      atomic.Int64 // bytes of output that wait for a full socket
 	FullSince   atomic.Int64 // wall clock, milliseconds; while Unread is positive, when the client last took output
 	Paused      atomic.Bool  // it doesn't read, because too many requests are outstanding
+	Limited     atomic.Bool  // requests wait for an operator's limit
 	Reasons     atomic.Bool  // the client has asked for the reasons of rejections
 	Legacy      atomic.Bool  // the client's handshake lacks the read-only field
 	Aiozk       atomic.Bool  // the client's handshake is that of the library aiozk

@@ -61,6 +61,7 @@ type Client struct {
 	Now         Rates             `json:"now"`
 	UnreadBytes int64             `json:"unread_bytes,omitempty"` // output that waits for a full socket; 0 on release 0.6
 	UnreadMs    int64             `json:"unread_ms,omitempty"`    // how long the client has taken none; 0 below a second
+	Limited     bool              `json:"limited,omitempty"`      // requests wait for an operator's limit, which the latencies omit
 
 	// Fields of the session.
 	TimeoutMs  int64  `json:"timeout_ms"`

@@ -43,7 +43,9 @@ type Legacy struct {
 type Pass struct {
 	Path   string  `json:"path"`
 	Recipe string  `json:"recipe"`
-	To     []Place `json:"to"` // empty if no session is waiting
+	To     []Place `json:"to"` // empty if no session would acquire it
+	// Waiters is true if other sessions wait, even if further holders keep them from acquiring it.
+	Waiters bool `json:"waiters,omitempty"`
 }
 
 // maxPasses is the maximum number of lock queues examined for successors.
@@ -68,6 +70,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 	visible := s.visibleTo(ctx)
 	l.Paths, l.Hidden = visible.Paths(l.Paths)
 	holds := func(p Place) bool { return p.Session == ID(session) && p.Holds }
+	waits := func(p Place) bool { return p.Session != ID(session) && !p.Holds }
 	seen := map[string]bool{}
 	for _, path := range l.Paths {
 		at := messages.ParentPath(path)
@@ -76,7 +79,8 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 		}
 		seen[at] = true
 		if line, err := s.lineOf(at, visible); err == nil && line.Recipe != RecipeSequence && slices.ContainsFunc(line.Places, holds) {
-			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: append([]Place{}, successors(line.Places, ID(session))...)})
+			to := append([]Place{}, successors(line.Places, ID(session))...)
+			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: to, Waiters: slices.ContainsFunc(line.Places, waits)})
 		}
 	}
 	var next [][]Place

@@ -177,6 +177,7 @@ func clientOf(s *engine.ConnStats, nowMs int64) Client {
 		Requests: s.Received.Load(), BytesIn: s.BytesIn.Load(), BytesOut: s.BytesOut.Load(), SlowestUs: s.MaxLatency.Load(),
 		Waiting: max(s.Outstanding.Load(), 0) + s.Queued.Load(), LastMs: s.LastReply.Load(), TimeoutMs: int64(s.Timeout.Load()),
 	}
+	c.Limited = s.Limited.Load()
 	c.UnreadBytes = s.Unread.Load()
 	if ms := nowMs - s.FullSince.Load(); c.UnreadBytes > 0 && ms >= minUnreadMs {
 		c.UnreadMs = ms

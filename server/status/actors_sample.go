@@ -59,6 +59,7 @@ type actorSample struct {
 
 	outstanding int64            // unanswered requests of this server's clients
 	limitWaits  int64            // waits for a client limit so far
+	limited     bool             // a client waits for a limit
 	pausedUs    int64            // time so far in which the process did not run
 	socketUs    int64            // time spent reading sockets
 	connLoops   int              // number of loops that connections run on
@@ -132,6 +133,7 @@ func (c *Collector) sampleActors() *actorSample {
 	s := &actorSample{
 		tree: rt.Inspect(inspectFor), us: rt.Clock.MonoUs(), state: State(c.env.State()), serving: c.env.View() != nil,
 		actors: map[string]engine.ActorInfo{}, outstanding: max(rt.Outstanding(), 0),
+		limited: slices.ContainsFunc(rt.Conns.All(), func(c engine.ConnEntry) bool { return c.Stats.Limited.Load() }),
 	}
 	if e, ok := c.env.Ensemble(); ok {
 		s.self, s.leader, s.leading = e.ID, e.Leader, e.LeaderStatus

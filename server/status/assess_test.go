@@ -205,6 +205,8 @@ func TestFindings(t *testing.T) {
 			Degraded, "degraded disk_fills_up 2", "autopurge.purgeInterval=1"},
 		{"a slow disk", three, fsyncs(20, 30, 250), OK, "note slow_fsync 2", "250 ms"},
 		{"a very slow disk", three, fsyncs(20, 600, 900), Degraded, "degraded slow_fsync 2", "600 ms"},
+		{"a disk that has recovered", three, func(w *world) { fsyncs(1, 800, 11000)(w); w.facts(2).LastFsyncMs = 2 }, Degraded,
+			"degraded slow_fsync 2", "an fsync took 11000 ms, but the latest only 2 ms"},
 		{"a disk that hung once", three, fsyncs(1.0/15, 2000, 2000), OK, "note slow_fsync 2", "2000 ms"},
 		{"a disk too slow for many samples", three, fsyncs(2.0/15, 6000, 7000), Degraded, "degraded slow_fsync 2", "6000 ms"},
 		{"a slow disk without writes", three, func(w *world) { w.facts(2).LastFsyncMs = 900 }, Degraded, "degraded slow_fsync 2", "900 ms"},

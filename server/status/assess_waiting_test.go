@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -152,6 +153,19 @@ func TestViewsOfIsolatedMembers(t *testing.T) {
 	r.Reconcile([]View{{Report: r}, {Report: isolated(3)}})
 	if r.Verdict != Down || r.Uncertain || !strings.Contains(r.Summary, "cannot reach the election port of server 3") {
 		t.Errorf("%s, uncertain %v: %s", r.Verdict, r.Uncertain, r.Summary)
+	}
+}
+
+func TestMemberThatOnlyTheCommandReaches(t *testing.T) {
+	for _, reached := range []messages.ServerID{2, 3} {
+		w := newWorld(t, three)
+		w.gone(3)
+		r := w.assess(t)
+		r.Reconcile([]View{{Report: r}, {Report: &Report{Asked: reached}}})
+		i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Code == MemberAway })
+		if text := r.Findings[i].Text; strings.Contains(text, "check the network between it and server 2") != (reached == 3) {
+			t.Errorf("the command has reached server %d: %s", reached, text)
+		}
 	}
 }
 

@@ -32,6 +32,7 @@ func (r *Report) Reconcile(views []View) {
 		served = served || v.Mode != "" && v.Mode != ReadOnly || v.Report != nil && (v.Report.Leader != 0 || v.Report.Writable)
 		if v.Report != nil && v.Report != r {
 			a.compare(v)
+			a.reviseAbsence(v.Report.Asked)
 		}
 	}
 	reported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == TwoLeaders || f.Code == ServersDisagree })
@@ -41,6 +42,15 @@ func (r *Report) Reconcile(views []View) {
 	}
 	if revised := a.reviseQuorum(views, served); revised || len(r.Findings) > before {
 		a.conclude()
+	}
+}
+
+// reviseAbsence corrects the finding that a member does not respond, because it has responded to the command.
+func (a *assessment) reviseAbsence(id messages.ServerID) {
+	for i := range a.Findings {
+		if f := &a.Findings[i]; f.Member == id && (f.Code == MemberAway || f.Code == MemberSilent) {
+			f.Text += fmt.Sprintf("; but it responds to this command, so check the network between it and server %d", a.Asked)
+		}
 	}
 }
 

@@ -117,7 +117,7 @@ func (l *live) stream(ctx context.Context, port *adminport.Port) error {
 func (l *live) announce(port *adminport.Port) {
 	if l.began.IsZero() {
 		l.began = time.Now()
-		fmt.Fprintf(l.printer.notices, "tracing through %s; Ctrl-C stops\n", port)
+		fmt.Fprintf(l.printer.notices, "tracing through %s; Ctrl-C stops. For requests that are already waiting, see troupe who\n", port)
 	} else if l.broken {
 		l.broken = false
 		l.printer.print(&trace.Event{Type: trace.Resumed, Time: time.Now().UnixMilli(), Text: "the trace continues through " + port.String()})

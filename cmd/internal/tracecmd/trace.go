@@ -37,7 +37,7 @@ func New() *cobra.Command {
 	var o options
 	c := &cobra.Command{
 		Use: "trace", Short: "Print the live requests of all members", Args: cobra.NoArgs,
-		Long: "Prints each request when it is answered, and also after a second without a reply, until Ctrl-C. A request must meet all\n" +
+		Long: "Prints each new request when it is answered, and also after a second without a reply, until Ctrl-C. A request must meet all\n" +
 			"filters, which run on the servers. Values never appear, and ACLs hide paths. Notices go to standard error.\n" +
 			"See `troupe help tracing`.",
 		Example: "  troupe trace --path /app\n  troupe trace --slower 50ms --actors\n  troupe trace --errors --for 1m --save errors.msgpack",

@@ -115,7 +115,7 @@ func TestWhoRecognizesAClientThatDoesNotRead(t *testing.T) {
 		})
 		return out
 	}
-	_, rest, _ := strings.Cut(await("or the network has failed", "who", conn.LocalAddr().String()), "\nsession ")
+	_, rest, _ := strings.Cut(await("its client has read none", "who", conn.LocalAddr().String()), "\nsession ")
 	id, _, _ := strings.Cut(rest, " ")
 	await("requests waiting for a reply", "who", id)
 	if out := await("(unread replies)", "top", "-by", "waiting"); strings.Count(out, "(unread replies)") != 1 {
@@ -159,4 +159,37 @@ func TestWhoAmongManyClients(t *testing.T) {
 	if body := m.HTTP("GET", "/console/api/clients?group=incidents", "").Body; !strings.Contains(body, `"more":true`) {
 		t.Errorf("the count seems complete: %s", body)
 	}
+}
+
+func TestWhoAndTraceNameALimit(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	m := servertest.Standalone(t, "admin.operators=ip:127.0.0.1")
+	run := func(args ...string) string {
+		out, _ := helpOutput(t, append(args, "--admin", m.AdminAddress())...)
+		return out
+	}
+	c := m.Connect()
+	id, _ := c.Session()
+	run("limit", "add", "--path", "/held", "--block")
+	r := startTrace(t, "--admin", m.AdminAddress(), "--session", id.String())
+	done := make(chan error, 1)
+	go func() {
+		_, err := c.Create(t.Context(), "/held", nil, client.Persistent)
+		done <- err
+	}()
+	r.messages.Await(t, "held by a client limit")
+	if out := run("who", id.String()); !strings.Contains(out, "waits for an operator's limit") {
+		t.Errorf("who does not name the limit:\n%s", out)
+	}
+	run("limit", "remove", "--all")
+	if err := errors.Join(servertest.Receive(t, "the reply", done), r.stop()); err != nil {
+		t.Fatal(err)
+	}
+	servertest.Await(t, "top no longer names the limit", func() error {
+		if out := run("top"); strings.Contains(out, "(limited)") {
+			return errors.New(out)
+		}
+		return nil
+	})
 }

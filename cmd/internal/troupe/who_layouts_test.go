@@ -35,6 +35,7 @@ var realLayouts = []struct {
 	{path: "/kafka/controller", states: "holds"},
 	{path: "/kafka/brokers/ids", children: []string{"0", "1"}, states: "holds,holds"},
 	{path: "/kafka/isr_change_notification", children: []string{"=isr_change_#", "=isr_change_#"}, recipe: "queue", states: ","},
+	{path: "/kafka/config/changes", children: []string{"=config_change_#", "=config_change_#"}, recipe: "queue", states: ","},
 	{path: "/hbase/master", states: "holds"},
 	{path: "/hbase/rs", children: []string{"rs1,16020,1767500000000", "rs2,16020,1770000001234"}, states: "holds,holds"},
 	{path: "/hbase/backup-masters", children: []string{"m2,16000,1767500000000"}, states: "holds"},
@@ -55,6 +56,9 @@ var realLayouts = []struct {
 	{path: "/curator/semaphore/leases", children: []string{curatorPrefix + "lease-#", curatorPrefix + "lease-#"},
 		recipe: "semaphore", states: "holds,holds"},
 	{path: "/curator/services/mail", children: []string{"3b2d4c5e-1111-2222-3333-444455556666"}, states: "holds"},
+	{path: "/curator/group", children: []string{"member0", "member1"}, states: "holds,holds"},
+	{path: "/curator/protected", children: []string{curatorPrefix + "node"}, states: "holds"},
+	{path: "/curator/queue", children: []string{"=queue-#", "=queue-#"}, recipe: "queue", states: ","},
 	{path: "/kazoo/lock", children: []string{kazooPrefix + "__lock__#", kazooPrefix + "__rlock__#"},
 		recipe: "read/write lock", states: "holds,waits for 1", ends: true},
 	{path: "/kazoo/semaphore", children: []string{kazooPrefix}, states: "holds"},
@@ -184,6 +188,11 @@ func TestRealLayouts(t *testing.T) {
 		out, err = who(l.path, "-end")
 		if ended := strings.Contains(out, fmt.Sprint("session ", places[0].Session, " has ended")); ended != l.ends || (err == nil) != l.ends {
 			t.Errorf("%s -end: %v:\n%s", l.path, err, out)
+		}
+		if l.path == "/curator/rw" {
+			if out, err = who(places[0].Session.String(), "-end"); err != nil || !strings.Contains(out, "it has other holders") {
+				t.Errorf("the end of one of two readers: %v:\n%s", err, out)
+			}
 		}
 	}
 }

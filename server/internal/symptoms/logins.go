@@ -21,7 +21,7 @@ func loginFindings(env *command.Environment) []feature.Finding {
 	}
 	return []feature.Finding{{
 		Code: "login_missing",
-		Text: fmt.Sprintf("clients without a valid login were refused (%d since the server started, the latest from %s): the server's "+
-			"log shows what they presented", rt.Metrics.LoginMissing.Load(), address),
+		Text: fmt.Sprintf("clients without a valid login were refused (%d since the server started, the latest from %s): troupe "+
+			"who and the server's log show what they presented", rt.Metrics.LoginMissing.Load(), address),
 	}}
 }

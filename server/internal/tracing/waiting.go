@@ -43,6 +43,8 @@ func (f *follower) offerPending(s *subscription, afterUs, uptoUs, nowUs int64) {
 		switch p := &f.pending[i]; {
 		case !s.filter.MatchesClient(&f.client):
 			return
+		case f.stats.Outstanding.Load() == 0 && f.stats.Limited.Load():
+			view.client.Where = "held by a client limit on " + serverName(f.recorder.self)
 		case f.stats.Outstanding.Load() == 0:
 			view.client.Where = "queued in its connection on " + serverName(f.recorder.self)
 		case i > f.next:

@@ -192,18 +192,26 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		clientsJSON
 		pastJSON
 	}{l, pastJSON{env.past}}, func() {
-		if query.Get("filter") != "" && len(l.Clients) == 0 && complete {
-			env.printf("no connected client has this user or address; a failed SASL login or a refused certificate has only an address\n")
-			return
+		switch {
+		case query.Get("filter") == "" && len(l.Missing) > 0 && l.Sessions == 0:
+			env.printf("the number of sessions is unknown; %s shows the state of each member\n", env.command(ctx, "status"))
+		case query.Get("filter") == "":
+			env.printf("%s, %s, %s without a client\n", messages.Plural(l.Sessions, "session"), messages.Plural(l.Connections, "connection"),
+				messages.Plural(l.Gone, "session"))
+		case len(l.Clients) > 0:
+		case !complete:
+			env.printf("the incomplete list has no such client; %s shows the state of each member\n", env.command(ctx, "status"))
+		case query.Has("address"):
+			env.printf("no connected client has this address\n")
+		default:
+			env.printf("no connected client has this user; a failed SASL login or a refused certificate has only an address\n")
 		}
-		env.printf("%s, %s, %s without a client\n", messages.Plural(l.Sessions, "session"), messages.Plural(l.Connections, "connection"),
-			messages.Plural(l.Gone, "session"))
 		_ = env.printTable(l)
 		if l.Matching > len(l.Clients) && len(l.Groups) == 0 {
 			env.printf("showing the first %d of %d\n", len(l.Clients), l.Matching)
 		}
 		for i := 0; env.past != nil && i < len(l.Clients); i++ {
-			env.printUnread(&l.Clients[i])
+			env.printDelays(ctx, &l.Clients[i])
 		}
 	})
 }
@@ -216,15 +224,22 @@ func noteOf(c *clients.Client) (note string) {
 	if c.UnreadBytes > 0 {
 		note += " (unread replies)"
 	}
+	if c.Limited {
+		note += " (limited)"
+	}
 	return strings.TrimSpace(note)
 }
 
-// printUnread reports a client that does not keep up with its replies. The client may be nil.
-func (env *Env) printUnread(c *clients.Client) {
-	if c != nil && c.UnreadBytes > 0 {
+// printDelays reports a client that waits for a limit, or does not keep up with its replies.
+func (env *Env) printDelays(ctx context.Context, c *clients.Client) {
+	if c.Limited {
+		env.printf("session %v waits for an operator's limit, and its latency omits that wait; see %s\n", c.Session,
+			env.command(ctx, "limit list"))
+	}
+	if c.UnreadBytes > 0 {
 		env.printf("session %v has at least %s of unread replies\n", c.Session, messages.FormatSize(c.UnreadBytes))
 	}
-	if c != nil && c.UnreadMs > 0 {
-		env.printf("its client has taken none for %s: it has stopped reading or is too slow, or the network has failed\n", spanMs(c.UnreadMs))
+	if c.UnreadMs > 0 {
+		env.printf("its client has read none for %s, so the server cannot send more\n", spanMs(c.UnreadMs))
 	}
 }

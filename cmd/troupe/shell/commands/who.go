@@ -38,16 +38,19 @@ func whoCommand() *Command {
 	}
 }
 
-// minDecimalID is the length from which a number is a session id, and not the name of a user.
-const minDecimalID = 12
+// From these lengths, a number is a session id, and not the name of a user.
+const minDecimalID, minHexID = 12, 14
 
 // shortList is the number of paths that a list shows on a terminal.
 const shortList = 10
 
-// whoSubject returns the argument of who. It converts a decimal session id, as Kazoo and go-zookeeper print it.
+// whoSubject returns the argument of who. It converts a decimal session id, as Kazoo and go-zookeeper print it, or one without 0x.
 func whoSubject(a Arguments) string {
 	if id, err := strconv.ParseInt(a.Word(0), 10, 64); err == nil && len(a.Word(0)) >= minDecimalID {
 		return messages.SessionID(id).String()
+	}
+	if _, err := strconv.ParseUint(a.Word(0), 16, 64); err == nil && len(a.Word(0)) >= minHexID {
+		return "0x" + a.Word(0)
 	}
 	return a.Word(0)
 }
@@ -212,7 +215,7 @@ func (env *Env) printLocksBelow(ctx context.Context, server admin, path string) 
 // printHolderIDs prints the data of the first holders' nodes, in which the recipes store a participant's id. It omits nodes that are gone
 // or that the user may not read.
 func (env *Env) printHolderIDs(ctx context.Context, path string, l lineJSON) {
-	const maxHolders = 10
+	const maxHolders, maxIDLength = 10, 200
 	if env.Client == nil && env.Connect != nil {
 		env.Client = env.Connect(ctx)
 	}
@@ -226,7 +229,10 @@ func (env *Env) printHolderIDs(ctx context.Context, path string, l lineJSON) {
 			node = messages.JoinPath(path, p.Name)
 		}
 		if id, _, err := env.Client.Get(ctx, node); err == nil && len(id) > 0 {
-			env.printf("holder %d has the id %.200q\n", i+1, id)
+			if runes := []rune(string(id)); len(runes) > maxIDLength {
+				id = []byte(string(runes[:maxIDLength]) + "…")
+			}
+			env.printf("holder %d has the id %q\n", i+1, id)
 		}
 	}
 }
@@ -259,7 +265,7 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		if s.Waiting > 0 {
 			env.printf("%s waiting for a reply\n", messages.Plural(s.Waiting, "request"))
 		}
-		env.printUnread(&s.Client)
+		env.printDelays(ctx, &s.Client)
 		env.printf("expires in %s without a heartbeat from its client\n", leftText(&s.Client))
 		if story != nil && len(story.Events) > 0 {
 			env.printf("recent events of %s:\n", storyClient(story))
@@ -342,6 +348,8 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 			next := "no session (there are no waiters)"
 			if len(p.To) > 0 {
 				next = fmt.Sprintf("session %v", p.To[0].Session)
+			} else if p.Waiters {
+				next = "no session yet (it has other holders)"
 			}
 			env.printf("the %s %s passes to %s\n", p.Recipe, messages.Printable(p.Path), next)
 		}

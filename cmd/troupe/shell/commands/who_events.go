@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -84,16 +85,25 @@ type pastJSON struct {
 // whoAll prints the present and the past of a session, a path, a user or an address, or of all clients if the subject is empty. It fails
 // only if it finds neither.
 func (env *Env) whoAll(ctx context.Context, server admin, subject string) error {
+	if _, _, err := net.ParseCIDR(subject); err == nil {
+		return fmt.Errorf("%s is a block of addresses: name one address, or list all of them with top --group address", subject)
+	}
 	filter := subject
 	if strings.HasPrefix(subject, "/") {
+		if err := checkPath(subject); err != nil {
+			return err
+		}
 		_, chroot, _ := client.ParseServers(env.Servers) // findAdmin reports an invalid list
 		env.Chroot = cmp.Or(env.Chroot, chroot)
 		filter = env.serverPath(subject)
 	}
 	past, err := env.readStories(ctx, server, "incidents", "", filter)
-	if err != nil {
+	if errors.Is(err, errAdminRejects) {
+		return err
+	} else if err != nil {
 		past, _ = env.readStories(ctx, server, "events", "ended", filter) // as release 0.6 offers it
-		env.warn("cannot list denials and refusals (for release 0.6, use --denied): " + messages.Printable(err.Error()))
+		env.warn("cannot list denials and refusals: " + messages.Printable(err.Error()))
+		env.warn("if the queried server runs release 0.6, it also omits the holders of plain nodes, so name an upgraded one in --server")
 	}
 	env.warnOfStories(&past.Stories)
 	env.past = append([]*clients.Story{}, past.Stories.Stories...)
@@ -103,7 +113,7 @@ func (env *Env) whoAll(ctx context.Context, server admin, subject string) error 
 	case isID:
 		return env.whoSession(ctx, server, subject, false)
 	case strings.HasPrefix(subject, "/"):
-		if err = env.whoLine(ctx, server, subject, false); err != nil {
+		if err = env.whoLine(ctx, server, subject, false); err != nil && !errors.Is(err, errAdminRejects) && len(past.Missing) == 0 {
 			err = fmt.Errorf("%w; for its changes, run: %s %s", err, env.command(ctx, "history"), messages.ShellWord(filter))
 		}
 	default:
@@ -156,12 +166,14 @@ func (env *Env) warnHidden(entries string, count int) {
 }
 
 func (env *Env) warnOfStories(s *clients.Stories) {
-	env.warnMissing(s.Missing)
+	for _, m := range s.Missing {
+		env.warn(fmt.Sprintf("cannot list the past events of server %d: %s", m.Member, messages.Printable(m.Problem)))
+	}
 	if s.Forgotten > 0 {
 		env.warn(fmt.Sprintf("older sessions were dropped to limit memory: %d", s.Forgotten))
 	}
 	if s.More {
-		env.warn("further sessions match: name a user, an address or a path, or use -o json")
+		env.warn("further sessions match: narrow the search, or use -o json")
 	}
 }
 
@@ -198,7 +210,10 @@ func (env *Env) printStory(s *clients.Story) {
 	if s.TimeoutMs != 0 {
 		env.printf(", with a timeout of %s", spanMs(int64(s.TimeoutMs)))
 	}
-	env.printf("%s\n", repeatsText(s.Repeats, s.FirstMs))
+	if s.Repeats > 0 {
+		env.printf(" (and %s like it since %s)", messages.Plural(s.Repeats, "other session"), clockTime(s.FirstMs))
+	}
+	env.printf("\n")
 	env.printEvents(s, "  ")
 	for _, sentence := range s.Conclusion {
 		env.printf("%s\n", messages.Printable(sentence))

@@ -190,6 +190,9 @@ func TestWhoDeniesAClientOnlyWithACompleteList(t *testing.T) {
 		{"kafka", `"matching":1001,` + similar, "may be incomplete"},
 		{"kafka", `"missing":[{"member":2,"problem":"no answer"}]`, "no answer"},
 		{"kafka", `"matching":1,` + similar, "no connected client"},
+		{"10.0.0.0/8", similar, "is a block of addresses"},
+		{"", `"missing":[{"member":2,"problem":"no answer"}]`, "the number of sessions is unknown"},
+		{"1a2e2aa333c0019", `"session":"0x1a2e2aa333c0019"`, "session 0x1a2e2aa333c0019"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch q := r.URL.Query(); {

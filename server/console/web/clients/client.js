@@ -9,7 +9,7 @@ import { html } from "../vendor/preact.js";
  * @typedef {{session: string, state: string, member: number, address: string, via?: string, users: string[], connected_ms: number,
  *   requests: number, bytes_in: number, bytes_out: number, latency_us: number, slowest_us: number, waiting: number, watches: number, last_op: string,
  *   last_ms: number, now: Rates, timeout_ms: number, left_ms: number | null, ephemerals: number, tls?: boolean,
- *   unread_bytes?: number, unread_ms?: number}} Client
+ *   unread_bytes?: number, unread_ms?: number, limited?: boolean}} Client
  * @typedef {{member: number, problem: string}} Missing
  */
 
@@ -22,7 +22,8 @@ export const SessionLink = ({ id }) =>
 /** Displays the address and users of a client, or that it is disconnected. @param {{client: Client}} props */
 export function From({ client }) {
   const { state, address, via, users, tls, left_ms } = client;
-  const notes = [via && `via the ${via}`, identities(users), tls === false && "no TLS", client.unread_bytes && "unread replies"];
+  const delays = [client.unread_bytes && "unread replies", client.limited && "limited"];
+  const notes = [via && `via the ${via}`, identities(users), tls === false && "no TLS", ...delays];
   const details = notes.filter(Boolean).join(", ");
   if (address) return html`<span class="mono">${visible(address)}</span> <span class="dim">${visible(details)}</span>`;
   const left = left_ms === null ? "" : `, expires in ${span(left_ms)}`;

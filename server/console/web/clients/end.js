@@ -47,7 +47,7 @@ function Legacy({ legacy }) {
     <${Hidden} count=${legacy.hidden} what="node" />
     ${passes.map(
       ({ path, recipe, to }) => html`<p>
-        The ${recipe} <${PathLink} path=${path} /> ${to.length ? "will pass to " : "has no waiters"}${to.map((next, i) => html`${i ? ", " : ""}${next.label && html`<b>${visible(next.label)}</b>, session `}<span class="mono">${next.session}</span> ${next.client && html`<${From} client=${next.client} />`}`)}.
+        The ${recipe} <${PathLink} path=${path} /> ${to.length ? "will pass to " : "will not pass to a waiter now"}${to.map((next, i) => html`${i ? ", " : ""}${next.label && html`<b>${visible(next.label)}</b>, session `}<span class="mono">${next.session}</span> ${next.client && html`<${From} client=${next.client} />`}`)}.
       </p>`,
     )}
     <${Missings} missing=${legacy.missing} />`;

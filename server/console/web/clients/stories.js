@@ -48,7 +48,8 @@ export function Stories({ query }) {
 export function StoryCard({ story }) {
   const { users, address, ended_ms, timeout_ms } = story;
   const client = address ? `${identities(users) || "Anonymous client"} at ${address}` : "Unknown client";
-  const repeats = story.repeats ? ` (${count(story.repeats + 1)} times since ${time(story.first_ms ?? 0)})` : "";
+  const what = story.refused ? "times" : "sessions like this";
+  const repeats = story.repeats ? ` (${count(story.repeats + 1)} ${what} since ${time(story.first_ms ?? 0)})` : "";
   if (story.refused) {
     const [{ at_ms, text }] = story.events;
     return html`<section class="card story"><p>${time(at_ms)} <b>${visible(client)}</b> ${visible(text)}${repeats}</p></section>`;
