@@ -72,7 +72,7 @@ func (s *Server) stopActorWithin(pid *actor.PID, timeout time.Duration) bool {
 	case <-gone:
 		return true
 	case <-time.After(timeout):
-		s.log.Warn().Str("actor", pid.Id).Dur("after", timeout).Msg("an actor did not stop in time and was abandoned")
+		s.log.Warn().Str("actor", pid.Id).Dur("after_ms", timeout).Msg("an actor did not stop in time and was abandoned")
 		s.runtime.System.Root.Stop(watcher)
 		return false
 	}

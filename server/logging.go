@@ -3,10 +3,13 @@ package server
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -207,7 +210,24 @@ func consoleWriter(out io.Writer, colors bool) io.Writer {
 	}
 	w.FormatMessage = func(v any) string {
 		text, _ := v.(string)
-		return messages.Printable(strings.ReplaceAll(text, "\t", " ")) // the library does so with fields alone
+		return text
+	}
+	// The library quotes only the string values that follow the message. It prints names, columns, lists and objects unescaped.
+	w.FormatPrepare = func(fields map[string]any) error {
+		for name, value := range maps.Clone(fields) {
+			switch v := value.(type) {
+			case string:
+				if slices.Contains(w.PartsOrder, name) {
+					value = messages.Printable(strings.ReplaceAll(v, "\t", " "))
+				}
+			case []any, map[string]any:
+				text, _ := zerolog.InterfaceMarshalFunc(v) // it has just been decoded
+				value = json.RawMessage(messages.Printable(string(text)))
+			}
+			delete(fields, name)
+			fields[messages.Printable(name)] = value
+		}
+		return nil
 	}
 	return w
 }
@@ -245,15 +265,20 @@ type libraryHandler struct{ slog.Handler }
 func (h libraryHandler) Handle(ctx context.Context, r slog.Record) error {
 	bare := slog.NewRecord(time.Time{}, r.Level, r.Message, r.PC)
 	r.Attrs(func(a slog.Attr) bool {
-		bare.AddAttrs(withoutMessage(a))
+		bare.AddAttrs(libraryField(a))
 		return true
 	})
 	return h.Handler.Handle(ctx, bare)
 }
 
-func withoutMessage(a slog.Attr) slog.Attr {
-	if a.Key == "message" {
+func libraryField(a slog.Attr) slog.Attr {
+	switch {
+	case a.Key == "message":
 		return slog.String("message_type", fmt.Sprintf("%T", a.Value.Any())) // each line already has the key "message"
+	case a.Key == "id":
+		a.Key = "system_id" // the server's id is a number
+	case a.Value.Kind() == slog.KindAny:
+		return slog.String(a.Key, a.Value.String()) // a field has one type in all lines
 	}
 	return a
 }
@@ -262,7 +287,7 @@ func withoutMessage(a slog.Attr) slog.Attr {
 func (h libraryHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	bare := make([]slog.Attr, len(attrs))
 	for i, a := range attrs {
-		bare[i] = withoutMessage(a)
+		bare[i] = libraryField(a)
 	}
 	return libraryHandler{h.Handler.WithAttrs(bare)}
 }

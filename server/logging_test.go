@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -87,6 +88,40 @@ func TestLinesObeyNobody(t *testing.T) {
 		if format != "console" && (json.Unmarshal(out.Bytes(), &line) != nil || line["path"] != path) {
 			t.Errorf("%s: the path is %q", format, line["path"])
 		}
+	}
+}
+
+func TestConsoleFormatEscapesEveryPartOfALine(t *testing.T) {
+	const text = "\x1bc\u009b2J\u202e\x7f\n\r\u2028"
+	colors := regexp.MustCompile("\x1b\\[[0-9]+m")
+	values := []any{text, []string{text}, map[string]any{text: []string{text}}}
+	for _, terminal := range []bool{false, true} {
+		for _, name := range []string{"user", "error", "component", "level", "time", "message", "caller", text} {
+			for _, value := range values {
+				var out bytes.Buffer
+				logger := zerolog.New(consoleWriter(&out, terminal))
+				logger.Info().Interface(name, value).Send()
+				line := strings.TrimSuffix(colors.ReplaceAllString(out.String(), ""), "\n")
+				if line == "" || line != messages.Printable(line) {
+					t.Errorf("the field %q with %q is printed as %q", name, value, line)
+				}
+			}
+		}
+	}
+	var out bytes.Buffer
+	logger := newTestLogger(t, &out, "info", "console", false)
+	logger.Info().Strs("users", []string{"a\u009b", "é<"}).Int("n", 1).Send()
+	if want := `n=1 users=["a\u009b","é<"]`; !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, want %s", out.String(), want)
+	}
+}
+
+func TestLibraryFieldsHaveTheTypesOfTheServers(t *testing.T) {
+	var out bytes.Buffer
+	bridge := NewSlogBridge(newTestLogger(t, &out, "debug", "json", false))
+	bridge.Info("event", "id", "abc", "actor", struct{ ID string }{"peer"}, "reason", []int{1}, "throttled", 2)
+	if want := `"system_id":"abc","actor":"{peer}","reason":"[1]","throttled":2`; !strings.Contains(out.String(), want) {
+		t.Errorf("got %s, want %s", out.String(), want)
 	}
 }
 

@@ -25,7 +25,7 @@ func (s *Server) flushStages(stop func(context.Context, *engine.Runtime) []strin
 	ctx, cancel := context.WithTimeout(context.Background(), stageFlushTimeout)
 	defer cancel()
 	for _, id := range stop(ctx, s.runtime) {
-		s.log.Warn().Dur("after", stageFlushTimeout).Msgf("stage %s did not stop in time and was abandoned; its buffered work may be lost", id)
+		s.log.Warn().Dur("after_ms", stageFlushTimeout).Msgf("stage %s did not stop in time and was abandoned; its buffered work may be lost", id)
 	}
 }
 
@@ -51,7 +51,7 @@ func (s *Server) closeStageSessions() {
 		select {
 		case <-closed:
 		case <-timeout.C:
-			s.log.Warn().Dur("after", stageSessionsTimeout).
+			s.log.Warn().Dur("after_ms", stageSessionsTimeout).
 				Msg("failed to close the sessions of the stages before shutdown; their ephemeral nodes remain until the sessions expire")
 			return
 		}

@@ -50,7 +50,7 @@ func (a *connActor) notice(event any) {
 	log := a.rt.Log.With().Str("component", "connection").Str("client", a.stats.Remote).Logger()
 	switch e := event.(type) {
 	case extendedHandshake:
-		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "extended handshake").Int32("version", e.version).
+		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "extended handshake").Int32("handshake_version", e.version).
 			Msg("a client requested ClickHouse Keeper's compression, 64-bit xids or tracing, which require keeper.compatible=true")
 	case ignoredPassword:
 		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "ignored password of "+e.user).Str("user", e.user).

@@ -87,7 +87,7 @@ func (rt *Runtime) busyTime(kind string, d actor.Dispatcher, own bool) *metric.B
 func (rt *Runtime) reportPanic(name string, reason, message any, stack []byte) {
 	rt.panics.Add(1)
 	rt.Metrics.Panics.Inc()
-	rt.Log.Error().Str("actor", name).Str("message", fmt.Sprintf("%T", message)).Bytes("stack", stack).
+	rt.Log.Error().Str("actor", name).Str("message_type", fmt.Sprintf("%T", message)).Bytes("stack", stack).
 		Msgf("actor %s panicked: %v", name, reason)
 	if roleActors[name] {
 		rt.Fatal(fmt.Errorf("the top-level role actor panicked and has no supervisor: %v", reason))

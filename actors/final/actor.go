@@ -315,7 +315,7 @@ func (a *finalActor) evicting(conn messages.ConnID, setting string) {
 	paths, bytes := a.core.watches.table.ConnMemory(conn)
 	h := stage.MemoryHolder{Address: a.env.Conns.Remote(conn), Session: a.env.Conns.Session(conn), Count: int64(paths), Bytes: bytes}
 	engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.WarnLevel, text).
-		Str("client", h.Address).Stringer("session", h.Session).Int("paths", paths).Str("limit", setting).Msg(text)
+		Str("client", h.Address).Stringer("session", h.Session).Int("paths", paths).Str("setting", setting).Msg(text)
 	if m := a.core.clientMemory(); m != nil {
 		m.Evicted.Store(&stage.WatchEviction{Client: h, Setting: setting, At: a.core.replies.now})
 	}

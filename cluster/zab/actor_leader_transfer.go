@@ -34,11 +34,11 @@ func (a *leaderActor) transferIfPreferred(now int64) {
 	if to == 0 {
 		return
 	}
-	a.log.Info().Uint8("to", uint8(to)).Msg("transferring the leadership to a preferred member (leader.prefer)")
+	a.log.Info().Uint8("successor", uint8(to)).Msg("transferring the leadership to a preferred member (leader.prefer)")
 	backoff := time.Duration(a.core.preference.backoffs[to].ms) * time.Millisecond
 	a.transfer = TransferLeadership{Done: func(err error) {
 		if err != nil {
-			a.log.Warn().Err(err).Uint8("to", uint8(to)).Stringer("retry_in", backoff).
+			a.log.Warn().Err(err).Uint8("successor", uint8(to)).Stringer("retry_in", backoff).
 				Msg("failed to transfer the leadership to a preferred member; this server remains the leader")
 		}
 	}}

@@ -174,7 +174,7 @@ func (a *leaderActor) publishStatus(s Status) {
 	case s.Phase == PhaseStopped:
 		a.log.Error().Stringer("zxid", s.Zxid).Msg("this server no longer follows ZooKeeper: " + s.Reason)
 	case s.Phase != was.Phase:
-		a.log.Info().Str("phase", string(s.Phase)).Str("leader", s.Leader).Uint32("epoch", s.Epoch).Stringer("zxid", s.Zxid).
+		a.log.Info().Str("phase", string(s.Phase)).Str("leader_address", s.Leader).Uint32("epoch", s.Epoch).Stringer("zxid", s.Zxid).
 			Str("reason", s.Reason).Msg(phaseTexts[s.Phase])
 	default:
 		engine.Limited(a.opts.Runtime).On(&a.log, zerolog.WarnLevel, "no leader of ZooKeeper").Msg(s.Reason)

@@ -42,7 +42,7 @@ func (s *serving) transferred(e *zab.LeadershipTransferred) {
 }
 
 func (s *serving) beginTransfer(e *zab.LeadershipTransferred) {
-	s.log(Info, "leadership transfer started; clients stay connected", "to", e.To, "zxid", e.Zxid)
+	s.log(Info, "leadership transfer started; clients stay connected", "successor", e.To, "zxid", e.Zxid)
 	s.status.Transfers++
 	s.status.TransferFault = e.Fault
 	c := &leaderChange{

@@ -71,7 +71,7 @@ func (t *Task) Stop() {
 	case t.running <- struct{}{}:
 		<-t.running
 	case <-timeout.C:
-		t.rt.Log.Warn().Str("actor", t.o.Name).Dur("after", stopTimeout).Msg("a background task did not stop in time and was abandoned")
+		t.rt.Log.Warn().Str("actor", t.o.Name).Dur("after_ms", stopTimeout).Msg("a background task did not stop in time and was abandoned")
 	}
 	t.rt.System.Root.Stop(t.pid)
 }

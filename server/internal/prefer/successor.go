@@ -91,7 +91,7 @@ func (s *Successors) ask(id messages.ServerID, previous string) {
 		obstacle = fitness.obstacle(s.serving())
 	}
 	if obstacle != "" && obstacle != previous {
-		s.rt.Log.Warn().Str("component", "leader").Uint8("to", uint8(id)).Err(err).
+		s.rt.Log.Warn().Str("component", "leader").Uint8("successor", uint8(id)).Err(err).
 			Msg("the transfer to a preferred member is postponed, because " + obstacle)
 	}
 	s.mu.Lock()
