@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	update      = flag.Bool("update", false, "write "+captureFile+" anew from the folder of -transcripts")
+	update      = flag.Bool("update", false, "rewrite "+samplesFile+", or "+captureFile+" from the directory of -transcripts")
 	transcripts = flag.String("transcripts", "", "folder with recorded transcripts, *.jsonl")
 )
 

@@ -1,0 +1,69 @@
+package custom
+
+import (
+	"encoding/hex"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// TestTargetsOfEveryOperation pins Item.Path, Item.Accesses and the filters that select each request.
+func TestTargetsOfEveryOperation(t *testing.T) {
+	samples, err := os.ReadFile("../../messages/jute/testdata/requests.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	datadriven.RunTest(t, "testdata/targets", func(t *testing.T, _ *datadriven.TestData) string {
+		var out strings.Builder
+		for line := range strings.Lines(string(samples)) {
+			var name, record string
+			var r messages.Request
+			if _, err := fmt.Sscan(line, &name, &r.Op, &record); err != nil {
+				t.Fatal(err)
+			}
+			r.Body, _ = hex.DecodeString(record[len("0x"):])
+			fmt.Fprintf(&out, "%s%s\n", name, describeTargets(r))
+		}
+		return out.String()
+	})
+}
+
+func describeTargets(r messages.Request) string {
+	item := Item{request: &r}
+	item.translate()
+	text := fmt.Sprintf("\n  path %q, subtrees %q\n  accesses", item.Path(), item.Subtrees())
+	for _, a := range item.Accesses() {
+		text += fmt.Sprintf(" %v(%q%s", a.Op, a.Path, []string{"", " children", " subtree", " sequential", " ephemerals"}[a.Scope])
+		if a.Write {
+			text += " write"
+		}
+		if a.Watch {
+			text += " watch"
+		}
+		text += ")"
+	}
+	text += "\n  selected by any:" + selectingRoots(&r, nil)
+	var seen []opSet
+	for _, op := range messages.OpCodes() {
+		if roots := selectingRoots(&r, []messages.OpCode{op}); roots != "" && !slices.Contains(seen, bit(op)) {
+			text += fmt.Sprintf("; %v:%s", op, roots)
+		}
+		seen = append(seen, bit(op))
+	}
+	return text
+}
+
+func selectingRoots(r *messages.Request, ops []messages.OpCode) (list string) {
+	for _, root := range []string{"/", "/a", "/a/b", "/a/b/c", "/a0000000001", "/ab", "/z", messages.SystemPath} {
+		if m := newMatcher(Filter{Ops: ops, Paths: []string{root}}); m.item(r, nil) {
+			list += " " + root
+		}
+	}
+	return list
+}
