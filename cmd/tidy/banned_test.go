@@ -8,6 +8,8 @@ func body(importLine string, statements ...string) string {
 
 const actorImport = `import "` + protoactorPath + `"`
 
+const msgpackImport = `import "github.com/vmihailenco/msgpack/v5"`
+
 var banCases = []ruleCase{
 	{"clock", "calls, values, renamed imports, context", map[string]string{
 		"actors/prep/prep.go":       body(`import "time"`, "_ = time.Now()", "f := time.Since", "<-time.After(1)"),
@@ -78,6 +80,16 @@ var banCases = []ruleCase{
 	}, []string{"server/config/a.go:6"}},
 	{"unlimited-read", "in a test", map[string]string{
 		"server/config/a_test.go": body(`import "os"`, `os.ReadFile("a")`),
+	}, nil},
+
+	{"unguarded-decoder", "every way to a decoder", map[string]string{
+		"server/a.go":           body(msgpackImport, "msgpack.Unmarshal(b, &v)", "msgpack.NewDecoder(r)", "msgpack.GetDecoder()"),
+		"messages/msgpack/a.go": body(`import library "github.com/vmihailenco/msgpack/v5"`, "var d library.Decoder"),
+	}, []string{"messages/msgpack/a.go:6", "server/a.go:6", "server/a.go:7", "server/a.go:8"}},
+	{"unguarded-decoder", "encoders, the guard and tests", map[string]string{
+		"server/a.go":                body(msgpackImport, "msgpack.Marshal(v)", "var e *msgpack.Encoder = msgpack.NewEncoder(w)"),
+		"server/a_test.go":           body(msgpackImport, "msgpack.Unmarshal(b, &v)"),
+		"messages/msgpack/stream.go": body(msgpackImport, "msgpack.NewDecoder(r)"),
 	}, nil},
 
 	{"sleep-in-test", "anywhere", map[string]string{

@@ -205,6 +205,11 @@ func defaultBans() []Ban {
 			Instead: "A file that a user names may have any size: use persistence/limited or server/userfile.",
 		},
 		{
+			Name: "unguarded-decoder", Package: "github.com/vmihailenco/msgpack/v5", Allowed: []string{"Marshal", "NewEncoder", "Encoder"},
+			Where: []string{"*"}, Except: []string{"messages/msgpack/decode.go", "messages/msgpack/stream.go"},
+			Instead: "The library allocates whatever length its input claims: use Decode or Stream of messages/msgpack, and add a fuzz target.",
+		},
+		{
 			Name: "sleep-in-test", Package: "time", Names: []string{"Sleep"}, Tests: true, Where: []string{"*"},
 			Instead: "Wait on the event itself: a channel, a probe, a poll with a deadline, or a testing/synctest bubble.",
 		},

@@ -9,6 +9,8 @@
 // and io.Reader calls that the library makes for each value. Use them for a record only when a profile shows the need, and add a test
 // that the library reads and writes the same bytes.
 //
+// Stream reads structs that are encoded as maps, for traces.
+//
 // Input is never trusted. A value must have the requested type and fit its width, and an encoded length is checked against the
 // remaining bytes before anything is allocated.
 package msgpack

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/binary"
 	"errors"
 	"strings"
@@ -175,6 +176,18 @@ func FuzzLoader(f *testing.F) {
 		again, err := load((&testTree{TB: t, Tree: tr}).snapshotRecords())
 		if err != nil || again.Digest() != tr.Digest() {
 			t.Fatalf("%v, digest %x and %x", err, again.Digest(), tr.Digest())
+		}
+	})
+}
+
+// FuzzExtension fuzzes the record inside the extension's ACL entry, which its base64 hides from FuzzLoader.
+func FuzzExtension(f *testing.F) {
+	seed, _ := base64.StdEncoding.DecodeString(new(extension).aclRecord().List[0].ID.ID)
+	f.Add(seed)
+	f.Fuzz(func(t *testing.T, data []byte) {
+		id := messages.Identity{Scheme: extensionScheme, ID: base64.StdEncoding.EncodeToString(data)}
+		if err := new(extension).readRecord(&ACLRecord{List: []messages.ACL{{ID: id}}}); err != nil && !errors.Is(err, ErrRecord) {
+			t.Fatalf("an error of another kind: %v", err)
 		}
 	})
 }

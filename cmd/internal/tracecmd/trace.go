@@ -2,26 +2,27 @@ package tracecmd
 
 import (
 	"bufio"
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/url"
 	"os/signal"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/vmihailenco/msgpack/v5"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages/msgpack"
 	"github.com/troupekeeper/troupe/server/trace"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
-// maxFileBytes limits a saved trace, which is read as a whole.
-const maxFileBytes = 1 << 30
+// maxEventBytes limits one event of a saved trace. The steps of a request on 254 members take less than 4 MiB.
+const maxEventBytes = 16 << 20
 
 // forwarded lists the flags that are parameters of the route.
 var forwarded = []string{"path", "session", "user", "address", "errors", "slower", "actors"}
@@ -124,23 +125,28 @@ func (o *options) run(c *cobra.Command) error {
 
 // read prints the requests of a saved trace that match the filter, and its notices.
 func (o *options) read(ctx context.Context, c *cobra.Command, filter trace.Filter, p *printer) error {
-	data, err := userfile.Source{Name: o.from, Stdin: c.InOrStdin()}.ReadAll(ctx, maxFileBytes)
-	if err != nil {
-		return err
-	}
-	rest := bytes.NewReader(data)
-	d := msgpack.NewDecoder(rest)
-	d.SetCustomStructTag("json")
-	for rest.Len() > 0 && ctx.Err() == nil {
+	var failure error
+	err := userfile.Source{Name: o.from, Stdin: c.InOrStdin()}.Stream(ctx, func(in io.Reader) { failure = o.replay(in, filter, p) })
+	return cmp.Or(ctx.Err(), err, failure)
+}
+
+// replay prints each event as it arrives.
+func (o *options) replay(in io.Reader, filter trace.Filter, p *printer) error {
+	events := msgpack.NewStream(in, maxEventBytes)
+	events.Tag = "json"
+	for p.flush() == nil { // the next event may wait for the writer of a pipe
 		var e trace.Event
-		offset := len(data) - rest.Len()
-		if err := d.Decode(&e); err != nil || e.Type == "" {
-			return errors.Join(p.flush(), fmt.Errorf("read %s: no valid event at byte %d: it is truncated, or not from troupe trace --save",
-				o.from, offset))
-		}
-		if !isRequest(&e) || filter.Matches(&e) {
+		offset := events.Offset()
+		switch err := events.Decode(&e); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case errors.As(err, new(*fs.PathError)):
+			return err
+		case err != nil || e.Type == "":
+			return fmt.Errorf("read %s: no valid event at byte %d: it is truncated, or not from troupe trace --save", o.from, offset)
+		case !isRequest(&e) || filter.Matches(&e):
 			p.print(&e)
 		}
 	}
-	return errors.Join(ctx.Err(), p.flush())
+	return p.err
 }

@@ -12,10 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/vmihailenco/msgpack/v5"
+	library "github.com/vmihailenco/msgpack/v5"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/msgpack"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/trace"
 )
@@ -27,6 +28,8 @@ const (
 	maxTraces, adminTraces = 8, 2
 	// maxRecords is how many requests a member keeps for the next poll. Steps multiply the size of each.
 	maxRecords, maxRecordsWithSteps = 4000, 200
+	// maxMessageBytes limits a poll or a harvest. It has room for maxRecords of clients with 64 KiB of user names.
+	maxMessageBytes = 256 << 20
 	// pollTimeout ends the trace of a collector that has vanished.
 	pollTimeout = 30 * time.Second
 )
@@ -105,7 +108,7 @@ func (r *recorder) serve(ctx context.Context, request *members.Request, response
 		return err
 	}
 	defer r.unsubscribe(s)
-	for polls := msgpack.NewDecoder(request.Body); ; {
+	for polls := msgpack.NewStream(request.Body, maxMessageBytes); ; {
 		var p poll
 		timer := r.rt.Clock.After(pollTimeout, func() { r.unsubscribe(s) })
 		err := polls.Decode(&p)
@@ -120,7 +123,7 @@ func (r *recorder) serve(ctx context.Context, request *members.Request, response
 		h := s.harvest(p, r.rt.Clock.MonoUs())
 		h.Stages = stages
 		h.DiskWait = r.rt.DiskStall().Age
-		encoded, err := msgpack.Marshal(h)
+		encoded, err := library.Marshal(h)
 		if err != nil {
 			return err
 		}

@@ -6,9 +6,10 @@ import (
 	"io"
 	"time"
 
-	"github.com/vmihailenco/msgpack/v5"
+	library "github.com/vmihailenco/msgpack/v5"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/msgpack"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -24,7 +25,7 @@ type source struct {
 
 	// These fields belong to the poll in progress. They are nil until the member is called, and after an error.
 	polls    *io.PipeWriter
-	harvests *msgpack.Decoder
+	harvests *msgpack.Stream
 	hangUp   context.CancelFunc
 }
 
@@ -60,9 +61,9 @@ func (s *source) exchange(ctx context.Context, calls *members.Calls, a arguments
 			return err
 		}
 		context.AfterFunc(ctx, func() { _ = response.Close() })
-		s.harvests = msgpack.NewDecoder(response)
+		s.harvests = msgpack.NewStream(response, maxMessageBytes)
 	}
-	encoded, err := msgpack.Marshal(p)
+	encoded, err := library.Marshal(p)
 	if err != nil {
 		return err
 	}
