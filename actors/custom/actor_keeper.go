@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 const (
@@ -65,7 +66,7 @@ func (g *gate) guardSubtrees(r *messages.Request) {
 		return
 	}
 	parts := keeperParts(r)
-	if !slices.ContainsFunc(parts, g.filter.reaches) {
+	if !slices.ContainsFunc(parts, func(p jute.MultiOp) bool { return g.filter.reaches(new(p.Target())) }) {
 		return
 	}
 	if r.Op.IsWrite() {

@@ -176,7 +176,7 @@ func (c *Codec) newEncoder(env *Env) (itemTransform, error) {
 // mayBecome reports whether appending a sequence number to prefix can produce path.
 func mayBecome(prefix, path string) bool {
 	const minDigits = 10
-	return len(path) >= len(prefix)+minDigits && addsSequence(path, prefix)
+	return len(path) >= len(prefix)+minDigits && Access{Path: prefix, Scope: ScopeSequential}.Touches(path)
 }
 
 func (c *Codec) newDecoder(env *Env) (itemTransform, error) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -129,6 +128,8 @@ func effects(op messages.OpCode) opSet {
 		set |= bit(messages.OpDelete)
 	case messages.OpWalk:
 		set |= bit(messages.OpExists) | bit(messages.OpGetData) | bit(messages.OpGetACL) | bit(messages.OpGetChildren)
+	case messages.OpChildrenPage:
+		set |= bit(messages.OpExists)
 	case messages.OpGetAllChildrenNumber, messages.OpGetEphemerals:
 		set |= bit(messages.OpGetChildren)
 	case messages.OpSetWatches:
@@ -193,45 +194,26 @@ func writesUsers(body messages.TxnBody) bool {
 
 // request reports whether the filter selects a request.
 func (m *matcher) request(r *messages.Request) bool {
+	whole := m.ops&effects(r.Op) != 0
+	restores := r.Op.Base() == messages.OpSetWatches
 	switch {
 	case isMulti(r.Op) || r.Op.IsKeeper():
 		return m.parts(r)
-	case (r.Op.Base() == messages.OpSetWatches || r.Op == messages.OpChildrenPage) && len(m.selectedAccesses(r)) > 0:
-		return true
-	case m.ops&effects(r.Op) == 0:
+	case !whole && !restores:
 		return false
+	case whole && (m.roots == nil || restores || r.Op == messages.OpCloseSession || r.Op == messages.OpAuth || r.Op == messages.OpSASL):
+		return true
 	}
-	return m.roots == nil || m.requestPath(r)
-}
-
-// requestPath reports whether a request other than a multi may affect or reveal a node in one of the subtrees.
-func (m *matcher) requestPath(r *messages.Request) bool {
-	path := nodePath(jute.PeekPath(r.Body))
-	switch r.Op.Base() {
-	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpChildrenPage, messages.OpGetACL,
-		messages.OpSetData, messages.OpSetACL, messages.OpDelete, messages.OpDeleteContainer, messages.OpCheck, messages.OpPut,
-		messages.OpSync, messages.OpCheckWatches, messages.OpRemoveWatches:
-		return m.contains(path)
-	case messages.OpCreate:
-		if m.contains(path) {
+	d := jute.NewDecoder(r.Body)
+	for t := range jute.Targets(&d, r.Op) {
+		if r.Op == messages.OpAddWatch { // a watch on an ancestor is selected in either mode
+			t.Reach = jute.ReachSubtree
+		}
+		if (whole || m.ops&bit(t.Op) != 0) && m.covers(&t) {
 			return true
 		}
-		if !m.completes(path) {
-			return false
-		}
-		d := jute.NewDecoder(r.Body)
-		return stage.IsSequentialFlag(jute.DecodeCreateRequest(&d, r.Op).Flags)
-	case messages.OpWalk, messages.OpGetAllChildrenNumber, messages.OpAddWatch: // these can extend to all descendants
-		return m.contains(path) || slices.ContainsFunc(m.roots, func(root string) bool { return messages.HasPathPrefix(root, path) })
-	case messages.OpGetEphemerals: // its argument is a string prefix, and a blank prefix means all paths
-		return m.contains(path) || strings.TrimSpace(path) == "" ||
-			slices.ContainsFunc(m.roots, func(root string) bool { return strings.HasPrefix(root, path) })
-	case messages.OpReconfig:
-		return m.contains(messages.ConfigPath)
-	case messages.OpCreateSession, messages.OpWhoAmI, messages.OpPing:
-		return false
 	}
-	return true
+	return false
 }
 
 // parts reports whether the filter selects any part of a multi or multiRead request, or one of Keeper's operations.
@@ -247,29 +229,23 @@ func (m *matcher) parts(r *messages.Request) bool {
 	if m.ops&possible == 0 {
 		return false
 	}
-	parts, ok := requestParts(r)
-	for _, part := range parts {
-		shown := equivalent(part)
-		if (anyPart || m.ops&(bit(part.Op)|bit(shown.Op)) != 0) && m.record(shown.Record) || m.reaches(part) {
+	d := jute.NewDecoder(r.Body)
+	for t := range jute.Targets(&d, r.Op) {
+		ops := bit(t.Op)
+		if t.Op == messages.OpExists { // the stage receives it as a getData; see equivalent
+			ops |= bit(messages.OpGetData)
+		}
+		named := m.contains(t.Path) || (t.Reach == jute.ReachSequential && m.covers(&t))
+		if (named && (anyPart || m.ops&ops != 0)) || m.reaches(&t) {
 			return true
 		}
 	}
-	return !ok && isMulti(r.Op)
+	return d.Err() != nil && isMulti(r.Op)
 }
 
-// record reports whether a part of a multi or multiRead may name a node in one of the subtrees.
-func (m *matcher) record(record any) bool {
-	switch q := record.(type) {
-	case jute.CreateRequest:
-		return m.contains(q.Path) || stage.IsSequentialFlag(q.Flags) && m.completes(q.Path)
-	case jute.PathVersion:
-		return m.contains(q.Path)
-	case jute.SetDataRequest:
-		return m.contains(q.Path)
-	case jute.PathWatch:
-		return m.contains(string(q.Path))
-	}
-	return true
+// covers reports whether a target reaches a node in one of the subtrees.
+func (m *matcher) covers(t *jute.Target) bool {
+	return m.roots == nil || slices.ContainsFunc(m.roots, t.Touches)
 }
 
 // txn reports whether the filter selects a transaction.
@@ -313,9 +289,4 @@ func (m *matcher) contains(path string) bool {
 		}
 	}
 	return m.roots == nil
-}
-
-// completes reports whether appending a sequence number to prefix can produce the root of one of the subtrees.
-func (m *matcher) completes(prefix string) bool {
-	return slices.ContainsFunc(m.roots, func(root string) bool { return addsSequence(root, prefix) })
 }

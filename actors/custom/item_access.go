@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Scope specifies which nodes an Access covers.
+// Scope specifies which nodes an Access covers. Its values are those of jute.Reach.
 type Scope uint8
 
 // The scopes. The names of a node's children belong to that node, so a plain getChildren has ScopeNode.
@@ -37,21 +36,8 @@ type Access struct {
 // Touches reports whether the access may cover the node at root or one of its descendants. It reads "/x/" and "x" as "/x". A root
 // is not a pattern: "/x/*" is the node named "*".
 func (a Access) Touches(root string) bool {
-	root = cleanRoot(root)
-	if messages.HasPathPrefix(a.Path, root) {
-		return true
-	}
-	switch a.Scope {
-	case ScopeChildren:
-		return messages.ParentPath(root) == a.Path
-	case ScopeSubtree:
-		return messages.HasPathPrefix(root, a.Path)
-	case ScopeSequential:
-		return addsSequence(root, a.Path)
-	case ScopeEphemerals:
-		return strings.HasPrefix(root, a.Path)
-	}
-	return false
+	t := jute.Target{Path: a.Path, Reach: jute.Reach(a.Scope)}
+	return t.Touches(cleanRoot(root))
 }
 
 // cleanRoot corrects the slashes in the root of a subtree, which would otherwise match no node.
@@ -73,12 +59,6 @@ func (a Access) Within(root string) bool {
 		return root == messages.RootPath || strings.HasPrefix(a.Path, root+"/")
 	}
 	return messages.HasPathPrefix(a.Path, root)
-}
-
-// addsSequence reports whether path may be prefix followed by a sequence number.
-func addsSequence(path, prefix string) bool {
-	rest, ok := strings.CutPrefix(path, prefix)
-	return ok && strings.Trim(rest, "-0123456789") == ""
 }
 
 // Accesses lists everything that the item reads or writes, for every form of request. Base rules on Accesses and not on Path or Op, which
@@ -120,102 +100,74 @@ func writeAccess(op messages.OpCode, path string) Access {
 
 // requestAccesses lists the accesses of a request as the client has sent it. known is false if the operation is not classified.
 func requestAccesses(r *messages.Request) (list []Access, known bool) {
-	switch {
-	case isMulti(r.Op) || r.Op.IsKeeper():
-		if parts, ok := requestParts(r); ok {
-			for _, p := range parts {
-				list = appendPartAccesses(list, p)
-			}
+	d := jute.NewDecoder(r.Body)
+	switch r.Op {
+	case messages.OpCloseSession:
+		return []Access{{Op: messages.OpDelete, Path: messages.RootPath, Scope: ScopeEphemerals, Write: true}}, true
+	case messages.OpPut:
+		return putAccesses(jute.DecodePutRequest(&d)), true
+	case messages.OpWalk:
+		return walkAccesses(jute.DecodeWalkRequest(&d)), true
+	}
+	for t := range jute.Targets(&d, r.Op) {
+		list, known = appendAccesses(list, &t)
+		if !known {
+			return nil, false
 		}
-		known = true
-	case r.Op.IsWrite():
-		list, known = writeAccesses(r)
+	}
+	if d.Err() != nil && (r.Op.IsWrite() || r.Op.IsKeeper() || r.Op == messages.OpMultiRead) {
+		return nil, true
+	}
+	return list, true
+}
+
+// appendAccesses appends the accesses of one target. known is false if its operation is not classified.
+func appendAccesses(list []Access, t *jute.Target) (_ []Access, known bool) {
+	a := Access{Op: t.Op.Equivalent().Base(), Path: strings.Clone(t.Node()), Scope: Scope(t.Reach), Watch: t.Watch}
+	switch a.Op {
+	case messages.OpDeleteContainer:
+		a.Op = messages.OpDelete
+	case messages.OpReconfig:
+		a.Op = messages.OpSetData
+	case messages.OpGetAllChildrenNumber, messages.OpGetEphemerals, messages.OpChildrenPage:
+		a.Op = messages.OpGetChildren
+	case messages.OpCreate, messages.OpDelete, messages.OpSetData, messages.OpSetACL, messages.OpCheck, messages.OpExists, messages.OpGetData,
+		messages.OpGetACL, messages.OpGetChildren, messages.OpAddWatch, messages.OpCheckWatches, messages.OpRemoveWatches, messages.OpSync:
 	default:
-		list, known = readAccesses(r)
+		return nil, false
 	}
-	for i := range list {
-		list[i].Path = nodePath(list[i].Path)
+	a.Write = a.Op.IsWrite() && a.Op != messages.OpCheck
+	if t.Reach == jute.ReachChildren { // the listing itself reads only the parent
+		a.Scope = ScopeNode
 	}
-	return list, known
+	list = append(list, a)
+	if t.Stats {
+		list = append(list, Access{Op: messages.OpExists, Path: a.Path, Scope: Scope(t.Reach)})
+	}
+	if t.Values {
+		list = append(list, Access{Op: messages.OpGetData, Path: a.Path, Scope: Scope(t.Reach)})
+	}
+	return list, true
 }
 
 // nodePath returns the path of the node that a request names. As in ZooKeeper, the empty path is another name for the root.
 func nodePath(path string) string { return cmp.Or(path, messages.RootPath) }
 
-func writeAccesses(r *messages.Request) (list []Access, known bool) {
-	switch r.Op.Base() {
-	case messages.OpCreate, messages.OpDelete, messages.OpDeleteContainer, messages.OpSetData, messages.OpSetACL, messages.OpCheck:
-		for _, c := range requestChanges(r) {
-			list = append(list, Access{Op: c.Op, Path: c.Path, Write: c.Op != messages.OpCheck})
-			if c.Sequential {
-				list[0].Scope = ScopeSequential
-			}
-		}
-	case messages.OpPut:
-		d := jute.NewDecoder(r.Body)
-		switch q := jute.DecodePutRequest(&d); q.Mode {
-		case jute.PutNew:
-			list = []Access{writeAccess(messages.OpCreate, q.Path)}
-		case jute.PutReplace:
-			list = []Access{writeAccess(messages.OpDelete, q.Path), writeAccess(messages.OpCreate, q.Path)}
-		case jute.PutCreates:
-			list = []Access{writeAccess(messages.OpSetData, q.Path)}
-		default:
-			list = []Access{writeAccess(messages.OpSetData, q.Path), writeAccess(messages.OpSetACL, q.Path)}
-		}
-	case messages.OpReconfig:
-		list = []Access{writeAccess(messages.OpSetData, messages.ConfigPath)}
-	case messages.OpCloseSession:
-		list = []Access{{Op: messages.OpDelete, Path: messages.RootPath, Scope: ScopeEphemerals, Write: true}}
-	case messages.OpCreateSession:
-	default:
-		return nil, false
+func putAccesses(q jute.PutRequest) []Access {
+	q.Path = nodePath(q.Path)
+	switch q.Mode {
+	case jute.PutNew:
+		return []Access{writeAccess(messages.OpCreate, q.Path)}
+	case jute.PutReplace:
+		return []Access{writeAccess(messages.OpDelete, q.Path), writeAccess(messages.OpCreate, q.Path)}
+	case jute.PutCreates:
+		return []Access{writeAccess(messages.OpSetData, q.Path)}
 	}
-	return list, true
-}
-
-func readAccesses(r *messages.Request) (list []Access, known bool) {
-	d := jute.NewDecoder(r.Body)
-	switch op := r.Op.Base(); op {
-	case messages.OpExists, messages.OpGetData, messages.OpGetChildren:
-		q := jute.DecodePathWatch(&d)
-		list = []Access{{Op: op, Path: string(q.Path), Watch: q.Watch}}
-	case messages.OpGetACL, messages.OpSync, messages.OpCheckWatches, messages.OpRemoveWatches:
-		list = []Access{{Op: op, Path: string(jute.DecodePrefix(&d))}}
-	case messages.OpGetAllChildrenNumber:
-		list = []Access{{Op: messages.OpGetChildren, Path: string(jute.DecodePrefix(&d)), Scope: ScopeSubtree}}
-	case messages.OpGetEphemerals:
-		prefix := string(jute.DecodePrefix(&d))
-		if strings.TrimSpace(prefix) == "" {
-			prefix = messages.RootPath
-		}
-		list = []Access{{Op: messages.OpGetChildren, Path: prefix, Scope: ScopeEphemerals}}
-	case messages.OpChildrenPage:
-		path := jute.DecodeChildrenPageRequest(&d).Path
-		list = []Access{{Op: messages.OpGetChildren, Path: path}, {Op: messages.OpExists, Path: path, Scope: ScopeChildren}}
-	case messages.OpWalk:
-		list = walkAccesses(jute.DecodeWalkRequest(&d))
-	case messages.OpAddWatch:
-		q := jute.DecodePathMode(&d)
-		list = []Access{{Op: op, Path: q.Path, Watch: true}}
-		if messages.WatchMode(q.Mode) == messages.WatchPersistentRecursive {
-			list[0].Scope = ScopeSubtree
-		}
-	case messages.OpSetWatches:
-		q := jute.DecodeSetWatches(&d, r.Op)
-		for _, l := range watchLists(&q) {
-			for _, path := range *l.paths {
-				list = append(list, l.access(path))
-			}
-		}
-	case messages.OpPing, messages.OpAuth, messages.OpSASL, messages.OpWhoAmI:
-	default:
-		return nil, false
-	}
-	return list, true
+	return []Access{writeAccess(messages.OpSetData, q.Path), writeAccess(messages.OpSetACL, q.Path)}
 }
 
 func walkAccesses(q jute.WalkRequest) []Access {
+	q.Path = nodePath(q.Path)
 	if q.IsLookup() {
 		return []Access{{Op: messages.OpExists, Path: q.Path}}
 	}
@@ -227,51 +179,6 @@ func walkAccesses(q jute.WalkRequest) []Access {
 	}
 	if q.ACL {
 		list = append(list, Access{Op: messages.OpGetACL, Path: q.Path, Scope: ScopeSubtree})
-	}
-	return list
-}
-
-// watchList is one of the lists in a setWatches request, with the operation that sets such a watch.
-type watchList struct {
-	paths *[]string
-	op    messages.OpCode
-	scope Scope
-}
-
-func (l watchList) access(path string) Access {
-	return Access{Op: l.op, Path: nodePath(path), Scope: l.scope, Watch: true}
-}
-
-func watchLists(q *jute.SetWatches) []watchList {
-	return []watchList{
-		{&q.Data, messages.OpGetData, ScopeNode}, {&q.Exist, messages.OpExists, ScopeNode}, {&q.Child, messages.OpGetChildren, ScopeNode},
-		{&q.Persistent, messages.OpAddWatch, ScopeNode}, {&q.PersistentRecursive, messages.OpAddWatch, ScopeSubtree},
-	}
-}
-
-// appendPartAccesses appends the accesses of a part of a multi or multiRead, or of one of Keeper's operations.
-func appendPartAccesses(list []Access, p jute.MultiOp) []Access {
-	a := Access{Op: p.Op.Equivalent().Base(), Path: partPath(p)}
-	a.Write = a.Op.IsWrite() && a.Op != messages.OpCheck
-	below, scope := reachOf(p), ScopeChildren
-	if below.deep {
-		a.Scope, scope = ScopeSubtree, ScopeSubtree
-	}
-	switch q := p.Record.(type) {
-	case jute.CreateRequest:
-		if stage.IsSequentialFlag(q.Flags) {
-			a.Scope = ScopeSequential
-		}
-	case jute.PathWatch:
-		a.Watch = q.Watch
-	case jute.ListRequest:
-		a.Watch = q.Watch
-	}
-	list = append(list, a)
-	for _, op := range []messages.OpCode{messages.OpExists, messages.OpGetData} {
-		if below.ops&bit(op) != 0 {
-			list = append(list, Access{Op: op, Path: a.Path, Scope: scope})
-		}
 	}
 	return list
 }

@@ -2,6 +2,7 @@ package custom
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -12,25 +13,27 @@ import (
 // Path is low-level: use Accesses to get the paths of an item. It is the path that a request names, for a multi or multiRead the first one;
 // "" if there is none.
 func (i *Item) Path() string {
-	if i.txn != nil || i.request.Op.IsWrite() {
+	if i.txn != nil {
 		if list := i.changes(); len(list) > 0 {
 			return list[0].Path
 		}
 		return ""
 	}
-	d := jute.NewDecoder(i.request.Body)
 	op := i.request.Op
-	if op == messages.OpMultiRead {
-		op = jute.DecodeMultiHeader(&d).Op
+	if !op.Known() || op == messages.OpReconfig || op.Base() == messages.OpSetWatches {
+		return ""
 	}
-	switch op.Base() {
-	case messages.OpExists, messages.OpGetData, messages.OpGetACL, messages.OpGetChildren, messages.OpSync,
-		messages.OpGetAllChildrenNumber, messages.OpGetEphemerals, messages.OpAddWatch, messages.OpRemoveWatches, messages.OpCheckWatches,
-		messages.OpChildrenPage, messages.OpWalk:
-		path, _ := d.View()
-		return string(path)
+	var first jute.Target
+	d := jute.NewDecoder(i.request.Body)
+	for t := range jute.Targets(&d, op) {
+		if first.Op == 0 {
+			first = t
+		}
 	}
-	return ""
+	if d.Err() != nil && op.IsWrite() {
+		return ""
+	}
+	return strings.Clone(first.Path)
 }
 
 // Change describes a write to one node: the requested change for a request, and the resulting change for a transaction.

@@ -2,6 +2,7 @@ package custom
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -49,30 +50,23 @@ func (i *Item) sent() *messages.Request {
 
 func isMulti(op messages.OpCode) bool { return op == messages.OpMulti || op == messages.OpMultiRead }
 
-// requestParts decodes a multi, a multiRead or one of Keeper's operations. ok is false if the request is malformed.
-func requestParts(r *messages.Request) (parts []jute.MultiOp, ok bool) {
+// keeperParts returns the operations of a request that only Keeper accepts. It returns nil for all other requests, including malformed
+// ones, which the server does not execute.
+func keeperParts(r *messages.Request) (parts []jute.MultiOp) {
 	d := jute.NewDecoder(r.Body)
 	switch {
 	case r.Op == messages.OpMulti:
 		parts = jute.DecodeMulti(&d, false)
 	case r.Op == messages.OpMultiRead:
 		parts = jute.DecodeKeeperMultiRead(&d)
+	case !r.Op.IsKeeper():
+		return nil
 	case r.Op.IsWrite():
 		parts = []jute.MultiOp{{Op: r.Op, Record: jute.DecodeKeeperWrite(&d, r.Op)}}
 	default:
 		parts = []jute.MultiOp{{Op: r.Op, Record: jute.DecodeListRequest(&d, r.Op)}}
 	}
-	return parts, d.Err() == nil
-}
-
-// keeperParts returns the operations of a request that only Keeper accepts. It returns nil for all other requests, including malformed
-// ones, which the server does not execute.
-func keeperParts(r *messages.Request) []jute.MultiOp {
-	if !r.Op.IsKeeper() && !isMulti(r.Op) {
-		return nil
-	}
-	parts, ok := requestParts(r)
-	if !ok || !slices.ContainsFunc(parts, func(p jute.MultiOp) bool {
+	if d.Err() != nil || !slices.ContainsFunc(parts, func(p jute.MultiOp) bool {
 		return p.Op.IsKeeper() || p.Op == messages.OpExists || p.Op == messages.OpGetChildren2
 	}) {
 		return nil
@@ -91,8 +85,8 @@ func (i *Item) translate() {
 		parts = executedParts(parts, i.txn.Body)
 	}
 	for k, p := range parts {
-		if below := reachOf(p); below.ops != 0 {
-			i.keeper.subtrees = append(i.keeper.subtrees, below.path)
+		if t := p.Target(); descends(&t) {
+			i.keeper.subtrees = append(i.keeper.subtrees, strings.Clone(t.Node()))
 		}
 		parts[k] = equivalent(p)
 	}
@@ -158,7 +152,7 @@ func executedParts(parts []jute.MultiOp, body messages.TxnBody) (list []jute.Mul
 			break
 		}
 		p := parts[0]
-		path := partPath(p)
+		path := p.Target().Path
 		switch {
 		case done.Body == nil && p.Op.Equivalent() != messages.OpCheck:
 			p = named(messages.OpCheck, path)
@@ -174,62 +168,30 @@ func executedParts(parts []jute.MultiOp, body messages.TxnBody) (list []jute.Mul
 	return append(list, parts...)
 }
 
-// partPath returns the path that an operation names.
-func partPath(p jute.MultiOp) string {
-	switch q := equivalent(p).Record.(type) {
-	case jute.CreateRequest:
-		return q.Path
-	case jute.PathVersion:
-		return q.Path
-	case jute.SetDataRequest:
-		return q.Path
-	case jute.PathWatch:
-		return string(q.Path)
-	}
-	return ""
+// descends reports whether an operation extends to descendants of the node that it names.
+func descends(t *jute.Target) bool {
+	return t.Reach == jute.ReachChildren || t.Reach == jute.ReachSubtree
 }
 
-// reach describes the effect of an operation on the descendants of the node that it names.
-type reach struct {
-	path string
-	ops  opSet // empty if the operation affects only the node itself
-	deep bool  // false if the operation affects only children
-}
-
-func reachOf(p jute.MultiOp) (r reach) {
-	switch q := p.Record.(type) {
-	case jute.RemoveRecursiveRequest:
-		if q.Limit > 1 {
-			r = reach{path: nodePath(q.Path), ops: bit(messages.OpDelete), deep: true}
-		}
-	case jute.ListRequest:
-		r.path, r.deep = nodePath(string(q.Path)), q.Recursive || p.Op == messages.OpListRecursive
-		if r.deep {
-			r.ops |= bit(messages.OpGetChildren)
-		}
-		if q.WithStat {
-			r.ops |= bit(messages.OpExists)
-		}
-		if q.WithData {
-			r.ops |= bit(messages.OpGetData)
-		}
-	}
-	return r
-}
-
-// reaches reports whether an operation may have a selected effect on a descendant of the node that it names.
-func (m *matcher) reaches(p jute.MultiOp) bool {
-	below := reachOf(p)
-	multi := messages.OpMultiRead // a filter that selects multis selects all of their parts
-	if p.Op.IsWrite() {
-		multi = messages.OpMulti
-	}
-	if below.ops == 0 || m.ops&(below.ops|bit(multi)) == 0 {
+// reaches reports whether one of Keeper's operations may have a selected effect on a descendant of the node that it names.
+func (m *matcher) reaches(t *jute.Target) bool {
+	if !descends(t) {
 		return false
 	}
-	return m.contains(below.path) || slices.ContainsFunc(m.roots, func(root string) bool {
-		return messages.ParentPath(root) == below.path || below.deep && messages.HasPathPrefix(root, below.path)
-	})
+	ops := bit(messages.OpMultiRead) // a filter that selects multis selects all of their parts
+	if t.Op.IsWrite() {
+		ops = bit(messages.OpMulti)
+	}
+	if t.Reach == jute.ReachSubtree {
+		ops |= bit(t.Op)
+	}
+	if t.Stats {
+		ops |= bit(messages.OpExists)
+	}
+	if t.Values {
+		ops |= bit(messages.OpGetData)
+	}
+	return m.ops&ops != 0 && m.covers(t)
 }
 
 // confine limits the recursive removals that reach the filter's nodes to the node that they name. It returns the new body of the request,
@@ -237,7 +199,7 @@ func (m *matcher) reaches(p jute.MultiOp) bool {
 func (m *matcher) confine(op messages.OpCode, parts []jute.MultiOp) (body []byte) {
 	var last *jute.RemoveRecursiveRequest
 	for i, p := range parts {
-		if q, ok := p.Record.(jute.RemoveRecursiveRequest); ok && m.reaches(p) {
+		if q, ok := p.Record.(jute.RemoveRecursiveRequest); ok && m.reaches(new(p.Target())) {
 			q.Limit = 1
 			parts[i].Record, last = q, &q
 		}
@@ -255,7 +217,7 @@ func (m *matcher) confine(op messages.OpCode, parts []jute.MultiOp) (body []byte
 // themselves. It returns false if the reply is malformed.
 func listedReads(r *messages.Request, reply []byte, read func(op messages.OpCode, path string)) bool {
 	parts := keeperParts(r)
-	if !slices.ContainsFunc(parts, func(p jute.MultiOp) bool { return reachOf(p).ops != 0 }) {
+	if !slices.ContainsFunc(parts, func(p jute.MultiOp) bool { return descends(new(p.Target())) }) {
 		return true
 	}
 	d := jute.NewDecoder(reply)

@@ -2,6 +2,7 @@ package custom
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -134,9 +135,14 @@ func (p *parts) apply(e *entry) {
 	if d.Err() != nil || len(p.dropped) == 0 {
 		return
 	}
-	for _, l := range watchLists(&q) {
-		*l.paths = slices.DeleteFunc(*l.paths, func(path string) bool { return p.dropped[l.access(path)] })
+	kept := func(paths []string, op messages.OpCode, scope Scope) []string {
+		return slices.DeleteFunc(paths, func(at string) bool { return p.dropped[Access{Op: op, Path: nodePath(at), Scope: scope, Watch: true}] })
 	}
+	q.Data = kept(q.Data, messages.OpGetData, ScopeNode)
+	q.Exist = kept(q.Exist, messages.OpExists, ScopeNode)
+	q.Child = kept(q.Child, messages.OpGetChildren, ScopeNode)
+	q.Persistent = kept(q.Persistent, messages.OpAddWatch, ScopeNode)
+	q.PersistentRecursive = kept(q.PersistentRecursive, messages.OpAddWatch, ScopeSubtree)
 	r.Body = q.Append(nil, r.Op)
 	e.from, e.index = &messages.Requests{Items: []messages.Request{r}}, 0
 	e.item.Reject(messages.ErrOK, "") // a rule that checks Accesses has also rejected the request, because of the dropped watches
@@ -153,9 +159,8 @@ func impliedReads(r *messages.Request, reply []byte, read func(op messages.OpCod
 	request, d := jute.NewDecoder(r.Body), jute.NewDecoder(reply)
 	switch r.Op {
 	case messages.OpMultiRead:
-		parts, _ := requestParts(r)
-		for _, p := range parts {
-			read(p.Op.Equivalent().Base(), nodePath(partPath(p)))
+		for t := range jute.Targets(&request, r.Op) {
+			read(t.Op.Equivalent().Base(), strings.Clone(t.Node()))
 		}
 	case messages.OpChildrenPage:
 		path := nodePath(jute.DecodeChildrenPageRequest(&request).Path)

@@ -10,7 +10,9 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // TestTargetsOfEveryOperation pins Item.Path, Item.Accesses and the filters that select each request.
@@ -32,6 +34,15 @@ func TestTargetsOfEveryOperation(t *testing.T) {
 		}
 		return out.String()
 	})
+}
+
+func TestTargetsKnowTheSequentialFlags(t *testing.T) {
+	for flags := int32(-1); flags < 16; flags++ {
+		part := jute.MultiOp{Op: messages.OpCreate, Record: jute.CreateRequest{Flags: flags}}
+		if got := Scope(part.Target().Reach) == ScopeSequential; got != stage.IsSequentialFlag(flags) {
+			t.Errorf("a create with the flags %d counts as sequential: %v", flags, got)
+		}
+	}
 }
 
 func describeTargets(r messages.Request) string {

@@ -39,7 +39,7 @@ func (env *environment) noteRefusal(r *messages.Request, outcome *messages.Compl
 		d := jute.NewDecoder(r.Body)
 		if ops := jute.DecodeMulti(&d, false); at >= 0 && at < len(ops) {
 			op = ops[at].Op
-			path, _ = pathAndData(ops[at].Record)
+			path = ops[at].Target().Path
 		}
 	}
 	env.noteDenial(r, op, path, outcome.Rejection)

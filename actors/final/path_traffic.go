@@ -1,8 +1,6 @@
 package final
 
 import (
-	"slices"
-
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -48,63 +46,38 @@ func (enc *encoder) observeReply(observe func(engine.PathTraffic), r *messages.R
 	}
 }
 
+func namesSeveral(op messages.OpCode) bool {
+	return op == messages.OpMulti || op == messages.OpMultiRead || op.Base() == messages.OpSetWatches
+}
+
 // requestPath returns the path of a request that names one node, or "".
-func requestPath(r *messages.Request) string {
-	switch r.Op.Base() {
-	case messages.OpPing, messages.OpCloseSession, messages.OpWhoAmI, messages.OpMulti, messages.OpMultiRead, messages.OpSetWatches:
-		return ""
-	case messages.OpReconfig:
-		return messages.ConfigPath
-	case messages.OpListWithOptions: // a version precedes the path
-		return jute.PeekPath(r.Body[min(4, len(r.Body)):])
+func requestPath(r *messages.Request) (path string) {
+	if !namesSeveral(r.Op) {
+		d := jute.NewDecoder(r.Body)
+		for t := range jute.Targets(&d, r.Op) {
+			path = t.Path
+		}
 	}
-	return jute.PeekPath(r.Body)
+	return path
 }
 
 // partsOf returns the paths of a request that can name several, each with the size of its path and value. It returns nil for other
 // requests and for malformed ones.
 func partsOf(r *messages.Request) (parts []engine.PathTraffic) {
+	if !namesSeveral(r.Op) {
+		return nil
+	}
 	d := jute.NewDecoder(r.Body)
-	var ops []jute.MultiOp
-	switch op := r.Op.Base(); {
-	case op == messages.OpMultiRead && r.Keeper:
-		ops = jute.DecodeKeeperMultiRead(&d)
-	case op == messages.OpMulti, op == messages.OpMultiRead:
-		ops = jute.DecodeMulti(&d, op == messages.OpMultiRead)
-	case op == messages.OpSetWatches:
-		q := jute.DecodeSetWatches(&d, r.Op)
-		for _, path := range slices.Concat(q.Data, q.Exist, q.Child, q.Persistent, q.PersistentRecursive) {
-			parts = append(parts, engine.PathTraffic{Path: path, In: len(path)})
+	for t := range jute.Targets(&d, r.Op) {
+		if r.Op == messages.OpMultiRead && !r.Keeper && t.Op != messages.OpGetData && t.Op != messages.OpGetChildren {
+			return nil
 		}
+		parts = append(parts, engine.PathTraffic{Path: t.Path, In: len(t.Path) + t.ValueSize})
 	}
 	if d.Err() != nil {
 		return nil
 	}
-	for _, op := range ops {
-		path, data := pathAndData(op.Record)
-		parts = append(parts, engine.PathTraffic{Path: path, In: len(path) + len(data)})
-	}
 	return parts
-}
-
-func pathAndData(record any) (string, []byte) {
-	switch q := record.(type) {
-	case jute.CreateRequest:
-		return q.Path, q.Data
-	case jute.SetDataRequest:
-		return q.Path, q.Data
-	case jute.PathVersion:
-		return q.Path, nil
-	case jute.RemoveRecursiveRequest:
-		return q.Path, nil
-	case jute.CheckStatRequest:
-		return q.Path, nil
-	case jute.PathWatch:
-		return string(q.Path), nil
-	case jute.ListRequest:
-		return string(q.Path), nil
-	}
-	return "", nil
 }
 
 // WatchedPaths requests a portion of all watched paths. Set From to 0 in the first query, and to the Next field of the previous response

@@ -70,7 +70,16 @@ func (r *ListRequest) Append(dst []byte, op messages.OpCode) []byte {
 }
 
 // DecodeListRequest reads the record in the form that op has. A null path is malformed.
-func DecodeListRequest(d *Decoder, op messages.OpCode) (r ListRequest) {
+func DecodeListRequest(d *Decoder, op messages.OpCode) ListRequest {
+	r := decodeListOptions(d, op)
+	if r.Version == ListOrdered {
+		r.StartAfter, _ = d.NullableString()
+	}
+	return r
+}
+
+// decodeListOptions reads the fields before StartAfter.
+func decodeListOptions(d *Decoder, op messages.OpCode) (r ListRequest) {
 	if op == messages.OpListWithOptions {
 		if r.Version = d.Int(); d.err == nil && r.Version != ListUnordered && r.Version != ListOrdered {
 			d.err = fmt.Errorf("%w: %w: %d", ErrMalformed, ErrListVersion, r.Version)
@@ -93,9 +102,6 @@ func DecodeListRequest(d *Decoder, op messages.OpCode) (r ListRequest) {
 		return r
 	}
 	r.Recursive, r.Limit, r.Shuffle = d.Bool(), uint32(d.Int()), d.Bool()
-	if r.Version == ListOrdered {
-		r.StartAfter, _ = d.NullableString()
-	}
 	return r
 }
 

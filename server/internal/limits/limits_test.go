@@ -67,7 +67,7 @@ func TestReportedNameSelectsAClientWithoutAUserName(t *testing.T) {
 	}
 }
 
-// TestEveryOperationCounts fails for a new operation whose record does not start with its path, until the function touches handles it.
+// TestEveryOperationCounts fails for a new operation whose record does not start with its path, until jute.Targets handles it.
 func TestEveryOperationCounts(t *testing.T) {
 	byAddress, byPath := ruleFor(t, selector{Address: "10.1.2.3"}), ruleFor(t, selector{Path: "/app"})
 	elsewhere := ruleFor(t, selector{Path: "/b"})
@@ -112,7 +112,7 @@ func TestEveryOperationCounts(t *testing.T) {
 			t.Errorf("getEphemerals with the prefix %q costs %d, want %d", prefix, got, want)
 		}
 	}
-	watch := (&jute.PathMode{Path: "/", Mode: addWatchRecursive}).Append(nil)
+	watch := (&jute.PathMode{Path: "/", Mode: int32(messages.WatchPersistentRecursive)}).Append(nil)
 	if (&request{ids: ann, op: messages.OpAddWatch, body: watch}).cost(byPath) != 1 {
 		t.Error("a recursive watch on an ancestor is not counted")
 	}

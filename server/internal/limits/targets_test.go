@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // TestTargetsOfEveryOperation pins the paths of each request, and its cost for the limits of several subtrees.
@@ -34,7 +35,12 @@ func TestTargetsOfEveryOperation(t *testing.T) {
 }
 
 func describeTargets(t *testing.T, r messages.Request) string {
-	text := fmt.Sprintf(" [%s] costs", strings.Join(Paths(nil, r.Op, r.Body), " "))
+	var paths []string
+	d := jute.NewDecoder(r.Body)
+	for target := range jute.Targets(&d, r.Op) {
+		paths = append(paths, target.Path)
+	}
+	text := fmt.Sprintf(" [%s] costs", strings.Join(paths, " "))
 	for _, root := range []string{"/", "/a", "/a/b", "/a/b/c", "/a0000000001", "/ab", "/z", messages.SystemPath} {
 		if cost := (&request{ids: ann, op: r.Op, body: r.Body}).cost(ruleFor(t, selector{Path: root})); cost > 0 {
 			text += fmt.Sprintf(" %s=%d", root, cost)

@@ -11,7 +11,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server/internal/limits"
 	"github.com/troupekeeper/troupe/server/trace"
 )
 
@@ -202,38 +201,39 @@ func (f *follower) finish(p *pending, code messages.ErrCode, zxid messages.Zxid,
 		if (s.filter.Errors && code == messages.ErrOK) || nowUs-p.receivedUs < s.filter.Slower.Microseconds() {
 			continue
 		}
-		var space [1]string
-		paths := limits.Paths(space[:0], p.op, p.body)
-		i := p.shownPath(paths, s.filter.Path)
-		if (s.filter.Path != "" && i < 0) || !s.reserve() {
+		path, found, paths := p.shownPath(s.filter.Path)
+		if (!found && s.filter.Path != "" && s.filter.Path != messages.RootPath) || !s.reserve() {
 			continue
 		}
 		r := f.record(p, code, zxid, nowUs)
 		// The body of an unknown operation or an invalid path may be anything, even a value. A sequential node's path may end in a slash.
-		if i >= 0 && (p.op.Known() || p.op.IsKeeper()) && messages.ValidPath(paths[i]+"0") {
-			r.Event.Path, r.Event.OtherPaths = shorten(paths[i]), len(paths)-1
+		if found && (p.op.Known() || p.op.IsKeeper()) && messages.ValidPath(path+"0") {
+			r.Event.Path = shorten(path)
+			r.Event.OtherPaths = paths - 1
 		}
 		s.add(r)
 	}
 }
 
-// shownPath returns the index of the path that names a request, or -1 if no path is below root, which may be empty. A multi is named by
-// the operation that has failed, or else by its first write, because a leading check is usually the same in every request.
-func (p *pending) shownPath(paths []string, root string) int {
-	matches := func(path string) bool { return root == "" || messages.HasPathPrefix(path, root) }
-	if p.failed > 0 && p.failed <= len(paths) && matches(paths[p.failed-1]) {
-		return p.failed - 1
-	}
-	if p.op == messages.OpMulti {
-		d := jute.NewFrozenDecoder(p.body)
-		for i, o := range jute.DecodeMulti(&d, false) {
-			check := o.Op == messages.OpCheck || o.Op == messages.OpCheckNotExists || o.Op == messages.OpCheckStat
-			if matches(paths[i]) && o.Op.IsWrite() && !check {
-				return i
-			}
+// shownPath returns the path that names a request, if any is below root, which may be empty, and the number of all its paths. A multi is
+// named by the operation that has failed, or else by its first write, because a leading check is usually the same in every request.
+func (p *pending) shownPath(root string) (path string, found bool, paths int) {
+	best := 0
+	d := jute.NewDecoder(p.body)
+	for t := range jute.Targets(&d, p.op) {
+		paths++
+		rank := 1
+		if paths == p.failed {
+			rank = 3
+		} else if t.Op.IsWrite() && t.Op.Equivalent() != messages.OpCheck {
+			rank = 2
+		}
+		if rank > best && (root == "" || messages.HasPathPrefix(t.Path, root)) {
+			best = rank
+			path = t.Path
 		}
 	}
-	return slices.IndexFunc(paths, matches)
+	return path, best > 0, paths
 }
 
 func (f *follower) record(p *pending, code messages.ErrCode, zxid messages.Zxid, nowUs int64) record {

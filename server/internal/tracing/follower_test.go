@@ -226,3 +226,14 @@ func TestFilterRevealsNoHiddenPath(t *testing.T) {
 		}
 	}
 }
+
+func TestRootSelectsRequestsWithoutAPath(t *testing.T) {
+	r := newRig(t)
+	root := r.start("path=/")
+	subtree := r.start("path=/app")
+	r.request(1, messages.OpWhoAmI, nil)
+	r.reply(1, messages.ErrOK, nil)
+	if len(root.records) != 1 || len(subtree.records) != 0 {
+		t.Errorf("the root has %d records, and /app has %d", len(root.records), len(subtree.records))
+	}
+}
