@@ -11,6 +11,8 @@ import (
 
 	library "github.com/vmihailenco/msgpack/v5"
 
+	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/trace"
@@ -28,9 +30,10 @@ func encode(t testing.TB, v any) []byte {
 func FuzzPolls(f *testing.F) {
 	f.Add(bytes.Repeat(encode(f, poll{Keys: []key{{Session: 1, Xid: 2}}, WindowUs: 3, Waiting: []key{{Zxid: 4}}}), 2))
 	f.Add([]byte("\x81\xa4Keys\xdd\xff\xff\xff\xff"))
+	clock := actortest.NewClock()
+	r := newRecorder(engine.NewRuntime(engine.World{Clock: clock}), 1)
 	f.Fuzz(func(t *testing.T, data []byte) {
-		r := newRig(t)
-		r.log = newStepLog(r.clock, 16)
+		r.log = newStepLog(clock, 16)
 		request := &members.Request{Arguments: []byte(`{"actors":true}`), Body: bytes.NewReader(data)}
 		if err := r.serve(t.Context(), request, io.Discard); err == nil || len(*r.traces.Load()) > 0 {
 			t.Fatalf("%d traces remain after the end of the polls, which is reported as %v", len(*r.traces.Load()), err)
