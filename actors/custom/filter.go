@@ -203,6 +203,8 @@ func (m *matcher) request(r *messages.Request) bool {
 		return false
 	case whole && (m.roots == nil || restores || r.Op == messages.OpCloseSession || r.Op == messages.OpAuth || r.Op == messages.OpSASL):
 		return true
+	case r.Op >= messages.OpDelete && r.Op <= messages.OpGetChildren2: // a shortcut for the most frequent requests, which have ReachNode
+		return m.contains(jute.PeekPath(r.Body))
 	}
 	d := jute.NewDecoder(r.Body)
 	for t := range jute.Targets(&d, r.Op) {
