@@ -3,8 +3,11 @@ package actors_test
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -96,5 +99,35 @@ func TestListeningEndsForAClientThatOnlySendsPings(t *testing.T) {
 	}
 	if got := p.rt.Metrics.PacketsReceived.Load(); got > 150_000 {
 		t.Errorf("the server has answered %d pings, although the client reads no reply", got)
+	}
+}
+
+// Kazoo reads no reply while a send is blocked, so the server must take its requests without a pause, as far as their budget allows.
+func TestRequestsAreReadWhileRepliesAreNot(t *testing.T) {
+	const size, budget = 100_000, 4 << 20
+	for writes, warnings := range map[int]int{35: 0, 100: 1} {
+		p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.RequestBudget = budget }})
+		var log bytes.Buffer
+		p.rt.Log = zerolog.New(&log).Level(zerolog.WarnLevel)
+		c, other := p.connect(nil), p.connect(nil)
+		c.createValue("/n", size)
+		c.peer.Window = 0
+		c.askMany(100, messages.OpGetData, getRequest("/n", false))
+		p.settle()
+		before := p.rt.Metrics.BytesReceived.Load()
+		for range writes {
+			c.ask(messages.OpSetData, setRequest("/n", content(1, size), -1))
+			p.settle()
+		}
+		if got := p.rt.Metrics.BytesReceived.Load() - before; got < min(int64(writes*size), budget-size) || got > budget+4*size {
+			t.Errorf("the server has read %d bytes of %d writes", got, writes)
+		}
+		other.askMany(20, messages.OpSetData, setRequest("/n", content(1, size), -1))
+		other.wantAllReplies()
+		c.peer.Open(1 << 40)
+		c.wantAllReplies()
+		if strings.Count(log.String(), "request queue full") != warnings {
+			t.Errorf("%d writes: want %d warnings in %s", writes, warnings, &log)
+		}
 	}
 }

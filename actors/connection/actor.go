@@ -39,6 +39,7 @@ type connActor struct {
 
 	liveness      liveness
 	livenessTimer engine.Timer // nil unless the connection is throttled
+	reportedFull  bool         // the connection has logged that its queue is full
 
 	lease      sessionLease
 	renewals   *session.Renewals

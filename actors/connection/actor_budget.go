@@ -84,11 +84,6 @@ func (a *connActor) account(ctx actor.Context) {
 	if a.socket.out.state != writeIdle || a.share.output != nil {
 		a.accountOutput(ctx)
 	}
-	if a.socket.stuck() {
-		a.stats.Unread.Store(int64(a.pendingOutput()))
-	} else if a.core.cause.reason == "" { // a failed write also ends the wait, but the report of the end needs the evidence
-		a.stats.Unread.Store(0)
-	}
 	if n := int64(a.core.queued() + a.core.delays.queue.Len()); n > 0 || a.stats.Queued.Load() > 0 {
 		a.stats.Queued.Store(n)
 		a.stats.Limited.Store(a.core.delays.queue.Len() > 0)
@@ -101,7 +96,13 @@ func (a *connActor) readsItsReplies() bool {
 	return a.core.session != 0 && !stopped && a.core.out.events <= a.pendingOutput()/2
 }
 
+// accountOutput runs while output waits, and once afterward.
 func (a *connActor) accountOutput(ctx actor.Context) {
+	if a.socket.stuck() {
+		a.stats.Unread.Store(int64(a.pendingOutput()))
+	} else if a.core.cause.reason == "" { // a failed write also ends the wait, but the report of the end needs the evidence
+		a.stats.Unread.Store(0)
+	}
 	switch o := &a.core.opts; {
 	case a.socket.out.state != writeIdle && a.readsItsReplies():
 		ceiling := max(o.OutputBudget+int64(o.OutputLimit), o.OutputBudget) // the sum can overflow

@@ -109,10 +109,18 @@ func (a *connActor) flow(ctx actor.Context) {
 		backedUp: a.backedUp(), soleWriter: c.flight.soleWriter,
 		forwarded: c.outstanding, queued: int64(c.queued()), share: fewRequests,
 	}
+	listens := a.liveness.listening || c.holdsLease
 	if !p.backedUp {
 		c.overtaken = 0
+	} else if a.socket.stuck() { // the client may be blocked in a send, and read no reply until that ends
+		listens = true
+		if p.full && !a.reportedFull && a.share.queued >= minQueueBytes {
+			a.reportedFull = true
+			a.notice(warning("request queue full: waiting requests have reached " + messages.FormatSize(c.opts.RequestBudget) +
+				" while replies are unread; a client that does not read while it writes, such as Kazoo, times out: send smaller batches"))
+		}
 	}
-	p.listening = (a.liveness.listening || c.holdsLease) && c.overtaken < maxOvertaken
+	p.listening = listens && c.overtaken < maxOvertaken
 	if p.forwarded+p.queued > fewRequests {
 		p.share, p.unused = a.contention().share(), c.opts.OutstandingLimit-a.rt.Outstanding()
 	}
@@ -127,7 +135,7 @@ func (a *connActor) flow(ctx actor.Context) {
 		}
 	}
 	if mode != intakeStop && c.backlogged() {
-		a.decodeLater(ctx)
+		a.decodeLater(ctx, listens)
 	}
 	a.socket.pause(mode != intakeRead || c.backlogged())
 	if a.livenessTimer == nil && (mode != intakeRead || c.queue.held || a.socket.stuck()) {
@@ -136,12 +144,12 @@ func (a *connActor) flow(ctx actor.Context) {
 }
 
 // decodeLater schedules resumeInput. If no share limits the connection, because it answers reads itself or listens, other sockets go first.
-func (a *connActor) decodeLater(ctx actor.Context) {
+func (a *connActor) decodeLater(ctx actor.Context, listens bool) {
 	if a.resuming {
 		return
 	}
 	a.resuming = true
-	yields := a.core.outstanding == 0 || a.liveness.listening || a.core.holdsLease
+	yields := a.core.outstanding == 0 || listens
 	if !yields || !engine.NextTurn(a.socket.transport, func() { a.socket.post(chunkRead{}) }) {
 		ctx.Send(ctx.Self(), chunkRead{})
 	}

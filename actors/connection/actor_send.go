@@ -55,7 +55,7 @@ func (a *connActor) notice(event any) {
 	case ignoredPassword:
 		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "ignored password of "+e.user).Str("user", e.user).
 			Msg("a password (addauth digest) without TLS is not a login, and counts only for digest ACLs: see troupe help applications")
-	case loginNotice:
+	case warning:
 		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, string(e)).Stringer("session", a.core.session).Msg(string(e))
 	case *oversized:
 		a.rt.Metrics.Oversized.Inc()

@@ -13,7 +13,7 @@
 //     here. Authentication is answered here and therefore overtakes earlier requests, as in ZooKeeper.
 //   - Each request gets one reply, unless a Delay asks for more. order.go decides which replies must not overtake others.
 //   - Reads are also answered here, directly from the tree, if the client has no other request outstanding (stage.Reads).
-//   - No actor blocks on a socket. The server stops reading from a client that does not read its replies. All pending output shares one
+//   - No actor blocks on a socket. The requests of a client that does not read its replies are only queued. All pending output shares one
 //     memory budget (actor_budget.go); when that is exhausted, the connections that hold the most are closed, unless their clients keep
 //     reading the replies that they have requested.
 //   - A connection has only its share of requests in the pipeline (flow.go). The others wait here, and in the socket, without the session

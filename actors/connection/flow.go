@@ -85,7 +85,7 @@ const (
 type pressure struct {
 	mustWait   bool // for a handshake, a login, a leader or a Limiter
 	full       bool // the connection's requests use too much memory
-	listening  bool // it must find the client's pings (see liveness), or the probes of its lease
+	listening  bool // it must find the client's pings (see liveness) or the probes of its lease, or unblock its send
 	backedUp   bool // its client has not taken the earlier output
 	soleWriter bool
 

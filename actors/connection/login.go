@@ -26,15 +26,15 @@ type logins struct {
 // ignoredPassword is the event that a client has sent a stored user's name and a password without TLS.
 type ignoredPassword struct{ user string }
 
-// loginNotice describes a failed login that does not close the connection.
-type loginNotice string
+// warning describes a problem that does not close the connection, such as a failed login.
+type warning string
 
 // noticeLogin returns that event, except for an operator, whose command tries SASL on every server.
 func (c *Conn) noticeLogin(text string) messages.Outbox {
 	if c.operator {
 		return nil
 	}
-	return messages.Outbox{}.To(slotNotice, loginNotice(text))
+	return messages.Outbox{}.To(slotNotice, warning(text))
 }
 
 // logInByDigest adds the identities of a stored user to ids if digest credentials have that user's password. It requires TLS, because

@@ -1,5 +1,7 @@
 """Kazoo's plain calls: nodes, versions, transactions, ACLs, many requests at once."""
 
+from unittest import mock
+
 from kazoo.exceptions import (
     BadVersionError,
     InvalidACLError,
@@ -254,3 +256,22 @@ def create_with_stat():
         path, stat = zk.create(root + "/s-", b"abc", sequence=True, include_data=True)
         equal((path, stat.dataLength, stat.version), (root + "/s-0000000000", 3, 0), "create2")
         equal(zk.get(path)[1], stat, "the same stat as get's")
+
+
+@test()
+def copy_large_values():
+    """Kazoo reads no reply while a send is blocked, so the server must keep reading although its replies are not taken."""
+    # A blocked send fails after the session timeout divided by the number of addresses.
+    with clients(hosts=",".join([harness.SERVER.split(",")[0]] * 4)) as (root, zk):
+        value = b"x" * 100_000
+        zk.create(root + "/source", value)
+        zk.create(root + "/copy")
+        states = []
+        zk.add_listener(states.append)
+        # A server that is late once has the same effect as this pause: all reads are sent before the first reply is taken.
+        with mock.patch.object(zk._connection, "_read_socket", lambda timeout: None):
+            reads = [zk.get_async(root + "/source") for _ in range(250)]
+            harness.eventually(lambda: len(zk._pending) == len(reads), "all reads are sent")
+        writes = [zk.set_async(root + "/copy", read.get(timeout=30)[0]) for read in reads]
+        equal([write.get(timeout=30).version for write in writes], list(range(1, 251)), "versions")
+        equal(states, [], "state changes")
