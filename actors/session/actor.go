@@ -69,6 +69,8 @@ func (a *trackerActor) Receive(ctx actor.Context) {
 		a.touch(ctx, m)
 	case *messages.Touches:
 		a.touches(ctx, m)
+	case Postpone:
+		a.placed(ctx)(a.wheel.postponeOne(m.Session, a.now()))
 	case *messages.Revalidate:
 		a.revalidate(ctx, m)
 	case *messages.SessionOpened:

@@ -25,13 +25,33 @@ const (
 	overloadMark messages.SessionID = 0
 )
 
+// Postpone is low-level server plumbing. It renews a session that an operator has disconnected, within the limit for postponements.
+type Postpone struct{ Session messages.SessionID }
+
+func (s *wheelSession) postponeLimit() int64 {
+	return min(postponedTimeouts*int64(s.timeout), maxPostponedMs)
+}
+
+// postponeOne handles Postpone.
+func (w *Wheel) postponeOne(id messages.SessionID, now int64) (bucket int64, first bool) {
+	if !w.Alive(id) {
+		return 0, false
+	}
+	s := w.sessions[id]
+	ticks := max(min(w.bucketFor(now, s.timeout)-s.bucket, (s.postponeLimit()-s.postponedMs)/w.tick), 0)
+	total := s.postponedMs + ticks*w.tick
+	bucket, first = w.place(id, s, s.bucket+ticks)
+	s.postponedMs = total
+	return bucket, first
+}
+
 // postpone moves the sessions that would expire now to the next tick, except for those that have reached their limit.
 func (w *Wheel) postpone(now int64) (bucket int64, moved bool) {
 	bucket = now/w.tick + 1
 	for from := w.due + 1; from < bucket; from++ {
 		for id := range w.buckets[from] {
 			s := w.sessions[id]
-			if total := s.postponedMs + (bucket-from)*w.tick; total <= min(postponedTimeouts*int64(s.timeout), maxPostponedMs) {
+			if total := s.postponedMs + (bucket-from)*w.tick; total <= s.postponeLimit() {
 				w.place(id, s, bucket)
 				s.postponedMs, moved = total, true
 			}

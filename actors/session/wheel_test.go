@@ -126,3 +126,28 @@ func TestWheelPostponesUpToTheLimit(t *testing.T) {
 		}
 	}
 }
+
+// Postponements for an operator and for outages share one limit (L9).
+func TestPostponeKeepsTheBound(t *testing.T) {
+	const tick = 1000
+	for timeout, limit := range map[int32]int64{6000: 18_000, 20_000: 30_000, 60_000: 30_000} {
+		for _, outage := range []bool{false, true} {
+			w := NewWheel(tick, 0)
+			w.Open(1, timeout, 0)
+			var now int64
+			for w.Alive(1) && now < 200_000 {
+				now += tick
+				w.postponeOne(1, now)
+				if outage {
+					w.postpone(now)
+				}
+				w.Tick(now)
+			}
+			w.postponeOne(1, now)
+			w.postponeOne(2, now)
+			if want := int64(timeout) + tick + limit; now != want || w.Alive(1) {
+				t.Errorf("timeout %d, outage %v: expired at %d, want %d", timeout, outage, now, want)
+			}
+		}
+	}
+}

@@ -155,3 +155,43 @@ func TestRebalanceSelectsMembers(t *testing.T) {
 	m.Stop()
 	mustContain(t, leader.HTTP("POST", "/rebalance?count=1", "").Body, "no report from server")
 }
+
+func TestRebalanceAcceptsANewSession(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
+	full := e.Members[0]
+	for range 2 { // these clients are skipped
+		if _, err := full.Connect().CreateWith(servertest.Context(t), "/owned", nil,
+			client.CreateOptions{Mode: client.EphemeralSequential}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	replace := func(old *wire, to *servertest.Member, want string) *wire {
+		done := startMove(t, full)
+		old.mustEnd("the move")
+		next, _ := openWire(t, to, time.Minute)
+		mustContain(t, servertest.Receive(t, "the response", done), want)
+		return next
+	}
+	w, _ := openWire(t, full, time.Minute)
+	for range 3 {
+		w = replace(w, full, `"moved":0,"returned":1}`)
+	}
+	mustContain(t, full.HTTP("GET", "/rebalance", "").Body, `"moves":0`, `"returned":1}`)
+	w, _ = openWire(t, full, time.Minute)
+	replace(w, e.Members[1], `"moved":1,"returned":0}`)
+}
+
+func TestRebalanceReportsAnExpiredSession(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("minSessionTimeout=6000")})
+	m := e.Follower()
+	_, frozen := openWire(t, m, 6*time.Second)
+	openWire(t, m, time.Minute)
+	mustContain(t, servertest.Receive(t, "the response", startMove(t, m)), `"missing":["`+frozen.Session.String())
+	if r, _ := dialWire(t, m.Address()).handshake(time.Minute, frozen.Session, frozen.Password); r.Session != 0 {
+		t.Error("the session has outlived the step")
+	}
+}

@@ -22,8 +22,11 @@ import (
 )
 
 const long = `Disconnects clients of the fullest members, which then turn each of them away once, so that it tries another member. The
-leader keeps its session alive for up to 45 s meanwhile. Requests in progress fail with ConnectionLoss. If a client returns to a full
-member, another one is disconnected instead, and the first is left alone for 10 minutes.
+leader postpones its expiry by up to three session timeouts or 30 s. Requests in progress fail with ConnectionLoss. A client that returns
+to a full member is left alone for 10 minutes, or after three returns if it opens new sessions.
+
+Use --skip-user for clients that a disconnect harms. Flink restarts its jobs unless it tolerates suspended connections (see troupe help
+flink). aiozk can stall for a session timeout, and again at each later refused multi.
 
 ClickHouse, local sessions and sessions with a timeout below 6 s are never moved. All voters must be in sync, and support this command.
 The command exits with 1 if a client does not reconnect, or if a member ends up more than 10 % from the mean.`
@@ -53,6 +56,7 @@ type result struct {
 var skipReasons = map[string]string{
 	"ephemerals": "with ephemeral nodes (see --ephemerals)", "clickhouse": "of ClickHouse", "local_session": "with a local session",
 	"short_timeout": "with a session timeout below 6 s", "returned": "that returned to a full member in the last 10 minutes",
+	"user": "because of --only-user or --skip-user",
 }
 
 // New returns the rebalance command.
@@ -66,6 +70,8 @@ func New() *cobra.Command {
 	rate := c.Flags().Int("rate", 10, "the maximum number of clients to disconnect per second, up to 1000")
 	owners := c.Flags().Bool("ephemerals", false, "also move owners of ephemeral nodes; Curator's LeaderLatch then gives up its leadership")
 	observers := c.Flags().Bool("observers", false, "include observers; use it only if the clients list them")
+	only := c.Flags().StringArray("only-user", nil, "move only this `user`, such as ann, sasl:ann or ip:10.0.0.5; can be repeated")
+	omit := c.Flags().StringArray("skip-user", nil, "never move this `user`; can be repeated")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *rate < 1 || *rate > 1000 {
 			return operate.UsageError{Err: fmt.Errorf("invalid --rate %d: must be between 1 and 1000", *rate)}
@@ -73,11 +79,14 @@ func New() *cobra.Command {
 		ctx, stop := operate.Context(c)
 		defer stop()
 		e := &admincall.Ensemble{Flags: f, Command: c}
-		query := url.Values{"ephemerals": {fmt.Sprint(*owners)}, "observers": {fmt.Sprint(*observers)}}
+		query := url.Values{"ephemerals": {fmt.Sprint(*owners)}, "observers": {fmt.Sprint(*observers)}, "only_user": *only, "skip_user": *omit}
 		var r result
 		err := r.survey(ctx, e, query)
 		if err != nil {
 			return err
+		}
+		if len(*omit) > 0 && r.Skipped["user"] == 0 {
+			fmt.Fprintln(c.ErrOrStderr(), "warning: --skip-user matches no connected client")
 		}
 		if !*dry && !r.Even && r.Moves > 0 {
 			question := fmt.Sprintf("The members have %s clients. Disconnect about %d of them briefly?", r.spread(), r.Moves)
@@ -148,7 +157,7 @@ func (r *result) move(interrupt context.Context, e *admincall.Ensemble, query ur
 		err := r.survey(ctx, e, query)
 		r.Moved, r.Returned, r.Missing = moved, returned, step.Missing
 		if len(r.Missing) > 0 {
-			return fmt.Errorf("stopped, because these sessions have not reconnected and may expire: %s", strings.Join(r.Missing, ", "))
+			return fmt.Errorf("stopped, because these sessions have not reconnected and may have expired: %s", strings.Join(r.Missing, ", "))
 		}
 		if err != nil {
 			return err

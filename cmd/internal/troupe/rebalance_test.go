@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+	"github.com/troupekeeper/troupe/server/client"
 )
 
 func TestRollAndRebalance(t *testing.T) {
@@ -25,4 +26,20 @@ func TestRollAndRebalance(t *testing.T) {
 	a.fails("rebalance --yes", "moved 0 clients; 3 returned to a full member")
 	a.Follower().Kill()
 	a.fails("rebalance --dry-run", "no report from server")
+}
+
+func TestRebalanceSelectsUsers(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a := startApplications(t, 3)
+	for _, user := range []string{"flink", "flink", "flink", "flink", "flink", "web"} {
+		a.Members[0].Connect(func(o *client.Options) { o.Auth = []client.Auth{{Scheme: "digest", Auth: []byte(user + ":secret")}} })
+	}
+	for _, flags := range []string{
+		"--skip-user flink", "--skip-user digest:flink --skip-user other", "--only-user web", "--only-user web --only-user flink --skip-user flink",
+	} {
+		a.awaitOutput("rebalance --dry-run "+flags, "skipped 5 clients because of", "would move 1 client")
+	}
+	a.succeeds("rebalance --dry-run --skip-user sasl:flink", "matches no connected client", "would move 4 clients")
+	a.fails("rebalance --yes --skip-user flink", "moved 0 clients; 1 returned to a full member")
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -23,7 +25,9 @@ type conn struct {
 	ID      messages.ConnID
 	Session messages.SessionID
 	Timeout time.Duration
-	Skip    string // the reason why it must not be closed, or ""
+	Skip    string   // the reason why it must not be closed, or ""
+	Names   []string // the client's address and logins, as scheme:name; nil if the member runs release 0.6
+	returns int      // recent returns to a full member; only the leader knows them
 }
 
 // order is the argument of callMember. Without Conns, it only requests a report on all connections.
@@ -61,6 +65,11 @@ func (s *service) execute(_ context.Context, o order) (r report, err error) {
 			continue
 		}
 		c.Timeout = time.Duration(e.Stats.Timeout.Load()) * time.Millisecond
+		if ids := e.Stats.Identities.Load(); ids != nil {
+			for _, id := range *ids {
+				c.Names = append(c.Names, id.Scheme+":"+auth.ReportedName(id))
+			}
+		}
 		v.Tree.Read(func(t *tree.Tree) { c.Skip = skipReason(t, c, e.Stats, o.Ephemerals) })
 		if o.Close && c.is(old) && c.Skip == "" {
 			rt.SendToConn(c.ID, &messages.CloseConn{Conn: c.ID, Why: messages.EndRebalanced, Reason: "an operator ran troupe rebalance"})
@@ -71,6 +80,19 @@ func (s *service) execute(_ context.Context, o order) (r report, err error) {
 }
 
 func (c conn) is(other conn) bool { return c.Member == other.Member && c.ID == other.ID }
+
+// hasUser reports whether the client is one of the users, each of which is a name or scheme:name.
+func (c conn) hasUser(users []string) bool {
+	return slices.ContainsFunc(c.Names, func(full string) bool {
+		_, name, _ := strings.Cut(full, ":")
+		return slices.Contains(users, full) || slices.Contains(users, name)
+	})
+}
+
+// omits reports whether the options exclude a client. An unknown client could be any user.
+func (o options) omits(c conn) bool {
+	return (len(o.Only) > 0 && !c.hasUser(o.Only)) || (len(o.Omit) > 0 && (c.Names == nil || c.hasUser(o.Omit)))
+}
 
 func skipReason(t *tree.Tree, c conn, stats *engine.ConnStats, moveOwners bool) string {
 	_, global := t.Session(c.Session)

@@ -16,19 +16,21 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-const callMember, callStep = "rebalance.member", "rebalance.step"
+// callUserStep replaces callStep if users are selected, because a leader of release 0.6 would ignore the selection.
+const callMember, callStep, callUserStep = "rebalance.member", "rebalance.step", "rebalance.user-step"
 
 // options holds the parameters of the routes.
 type options struct {
 	Count                 int // 0 only requests the plan
 	Ephemerals, Observers bool
+	Only, Omit            []string // users
 }
 
 type service struct {
 	env      *command.Environment
 	running  context.Context //nolint:containedctx // it bounds a step by the server's lifetime
 	moving   sync.Mutex
-	returned sync.Map // the keys are the sessions that have recently returned to a full member
+	returned sync.Map // conn.returns by session
 }
 
 // Start starts the feature.
@@ -37,7 +39,8 @@ func Start(env *command.Environment) (feature.Parts, error) {
 	s := &service{env: env, running: running}
 	jsoncall.Handle(env.Members, callMember, s.execute)
 	jsoncall.Handle(env.Members, callStep, s.step)
-	parameters := []string{"count", "ephemerals", "observers"}
+	jsoncall.Handle(env.Members, callUserStep, s.step)
+	parameters := []string{"count", "ephemerals", "observers", "only_user", "skip_user"}
 	return feature.Parts{Stop: stop, Routes: []feature.Route{
 		{Pattern: "GET /rebalance", Need: access.Viewer, Parameters: parameters[1:], Handler: s.serve},
 		{Pattern: "POST /rebalance", Need: access.Operator, Parameters: parameters, Handler: s.serve},
@@ -45,9 +48,9 @@ func Start(env *command.Environment) (feature.Parts, error) {
 }
 
 func (s *service) serve(w http.ResponseWriter, r *http.Request) {
-	var o options
 	var invalid [3]error
 	v, post := r.URL.Query(), r.Method == http.MethodPost
+	o := options{Only: v["only_user"], Omit: v["skip_user"]}
 	o.Ephemerals, invalid[0] = strconv.ParseBool(cmp.Or(v.Get("ephemerals"), "false"))
 	o.Observers, invalid[1] = strconv.ParseBool(cmp.Or(v.Get("observers"), "false"))
 	if post {
@@ -78,5 +81,9 @@ func (s *service) askLeader(ctx context.Context, o options) (*plan, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxWait+5*callTimeout)
 	defer cancel()
-	return members.Ask[*plan](ctx, s.env.Members, status.Leader, callStep, o)
+	call := callStep
+	if len(o.Only)+len(o.Omit) > 0 {
+		call = callUserStep
+	}
+	return members.Ask[*plan](ctx, s.env.Members, status.Leader, call, o)
 }

@@ -8,7 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/session"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/members"
@@ -20,6 +21,8 @@ const (
 	maxWait = 45 * time.Second
 	// retryInterval is how long a client that has returned to a full member is left alone.
 	retryInterval = 10 * time.Minute
+	// maxReturns is how often a client may return with a new session before it is left alone. No member can turn such a client away.
+	maxReturns = 3
 )
 
 // send gives an order to all members. It returns all reported connections, and the loads of the members that are to be balanced. The
@@ -52,8 +55,14 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 	}
 	conns, loads, err := s.send(order{options: o})
 	p := &plan{Members: loads, Skipped: map[string]int{}}
+	known := map[messages.SessionID]bool{}
 	for _, c := range conns {
-		if _, returned := s.returned.Load(c.Session); returned {
+		known[c.Session] = true
+		stored, _ := s.returned.Load(c.Session)
+		c.returns, _ = stored.(int)
+		if o.omits(c) {
+			c.Skip = "user"
+		} else if c.returns >= maxReturns {
 			c.Skip = cmp.Or(c.Skip, "returned")
 		}
 		switch i := slices.IndexFunc(loads, func(l *load) bool { return l.Member == c.Member }); {
@@ -76,40 +85,52 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 	for _, c := range conns {
 		moves = slices.DeleteFunc(moves, func(m conn) bool { return c.is(m) && c.Skip != "" })
 	}
-	s.await(p, moves, receivers) // also after an error, because some connections may be closed
+	s.await(p, moves, receivers, known) // also after an error, because some connections may be closed
 	s.env.Runtime.Log.Info().Int("moved", p.Moved).Int("returned", p.Returned).Strs("missing", p.Missing).Msg("rebalanced clients")
 	return p, err
 }
 
 // await keeps sessions alive until their clients have reconnected, and records the results. It takes at least a second, which limits the
-// pace.
-func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID) {
-	rt := s.env.Runtime
+// pace. Some clients never resume a session, so a new one with the same address, logins and timeout counts as a reconnect.
+func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, known map[messages.SessionID]bool) {
+	rt, start := s.env.Runtime, time.Now()
 	ctx, cancel := context.WithTimeout(s.running, maxWait)
 	defer cancel()
 	for len(pending) > 0 && ctx.Err() == nil {
-		if v := s.env.View(); v != nil {
+		if v := s.env.View(); v != nil && v.Role == stage.RoleLeader {
 			for _, c := range pending {
-				rt.System.Root.Send(v.Touches(), &messages.Touch{Session: c.Session, Now: engine.MonoMs(rt.Clock)})
+				rt.System.Root.Send(v.Sessions, session.Postpone{Session: c.Session})
 			}
 		}
 		time.Sleep(time.Second)
-		conns, _, _ := s.send(order{Conns: pending}) // the clients of a member that fails remain pending
-		for _, c := range conns {
-			i := slices.IndexFunc(pending, func(old conn) bool { return old.Session == c.Session && !old.is(c) })
-			if i < 0 {
-				continue
+		conns, _, _ := s.send(order{}) // the clients of a member that fails remain pending
+		pending = slices.DeleteFunc(pending, func(old conn) bool {
+			i := slices.IndexFunc(conns, func(c conn) bool { return c.Session == old.Session })
+			returns := maxReturns
+			if i < 0 && old.Names != nil {
+				i = slices.IndexFunc(conns, func(c conn) bool {
+					return !known[c.Session] && c.Timeout == old.Timeout && slices.Equal(c.Names, old.Names)
+				})
+				returns = old.returns + 1
 			}
-			pending = slices.Delete(pending, i, i+1)
-			if slices.Contains(receivers, c.Member) {
+			switch {
+			case i < 0 || old.is(conns[i]):
+				closed := s.isClosed(old)
+				if closed && time.Since(start) > min(old.Timeout, maxWait/2) { // it has expired
+					p.Missing = append(p.Missing, old.Session.String())
+				}
+				return closed
+			case slices.Contains(receivers, conns[i].Member):
 				p.Moved++
-				continue
+			default:
+				p.Returned++
+				id := conns[i].Session
+				s.returned.Store(id, returns)
+				rt.Clock.After(retryInterval, func() { s.returned.Delete(id) })
 			}
-			p.Returned++
-			s.returned.Store(c.Session, true)
-			rt.Clock.After(retryInterval, func() { s.returned.Delete(c.Session) })
-		}
-		pending = slices.DeleteFunc(pending, s.isClosed)
+			known[conns[i].Session] = true
+			return true
+		})
 	}
 	for _, c := range pending {
 		p.Missing = append(p.Missing, c.Session.String())
