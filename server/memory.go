@@ -34,7 +34,8 @@ func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
 		return memory.ClientFindings(clients, s.runtime.Clock.MonoUs())
 	}
 	monitor.Start(s.runtime, func() int64 { return env.Tree().Memory }, findings)
-	return feature.Parts{Stop: monitor.Stop, Findings: findings, Metrics: memory.ClientMetrics(clients)}, nil
+	all := func() []feature.Finding { return append(findings(), memory.ChangeFindings(memory.System())...) }
+	return feature.Parts{Stop: monitor.Stop, Findings: all, Metrics: memory.ClientMetrics(clients)}, nil
 }
 
 // unappliedBytes returns the memory for writes in flight, so that a follower that stops reading costs an eighth of the available memory.

@@ -1,7 +1,6 @@
 package stages
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -13,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/internal/tokenbucket"
 )
 
@@ -42,7 +40,7 @@ func RateLimit() custom.Spec {
 			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Whether to limit only writes."},
 			{Name: "node", Kind: custom.KeyPath, Default: "",
 				Help: "Path of a znode that holds per-tenant limits, one per line, as name=rate or name=rate,burst. The name * matches all other " +
-					"tenants. The znode is checked for changes every second."},
+					"tenants. The znode is checked for changes every second. An invalid line keeps its name's previous limit until the stage restarts."},
 		},
 		Filter: rateLimitFilter,
 		New:    func(env *custom.Env) (custom.Stage, error) { return newRateLimit(env) },
@@ -166,7 +164,7 @@ func (r *rateLimit) digest(tenant string) (id messages.Identity, ok bool) {
 
 // limitOf returns a tenant's limit, and reports whether it has one. A line with a digest user's hash precedes one with only the name.
 func (r *rateLimit) limitOf(tenant string) (limit, bool) {
-	if l, ok := r.limits[tenant]; ok {
+	if l, ok := r.limits[tenant]; ok && tenant != "*" {
 		return l, true
 	}
 	if id, ok := r.digest(tenant); ok {
@@ -174,7 +172,11 @@ func (r *rateLimit) limitOf(tenant string) (limit, bool) {
 			return l, true
 		}
 	}
-	return r.fallback, r.fallback.Rate != 0
+	l, ok := r.limits["*"]
+	if !ok {
+		l = r.fallback
+	}
+	return l, l.Rate != 0
 }
 
 // ratePause is how long what is kept rests before it is looked at again.
@@ -283,44 +285,11 @@ func (r *rateLimit) readNode() {
 		return
 	}
 	r.seen = zxid
-	limits, fallback, err := parseLimits(text)
-	if err != nil {
-		r.env.Log.Warn().Err(err).Str("path", r.node).Msg("invalid rate limits in the znode; keeping the previous limits")
-		return
+	limits, invalid, _ := tokenbucket.ParseTable(text, r.limits)
+	if invalid > 0 {
+		r.env.Log.Warn().Str("path", r.node).Msgf("invalid rate limits in the znode, first in line %d; such lines keep previous limits", invalid)
 	}
 	r.limits = limits
-	r.fallback = tokenbucket.NewLimit(float64(r.env.Settings.Whole("rate")), float64(r.env.Settings.Whole("burst")))
-	if fallback != nil {
-		r.fallback = *fallback
-	}
 	clear(r.buckets)
 	r.env.Log.Info().Str("path", r.node).Int("tenants", len(limits)).Msg("rate limits updated")
-}
-
-// parseLimits reads lines of the form name=rate or name=rate,burst; # begins a comment.
-func parseLimits(text string) (limits map[string]limit, fallback *limit, err error) {
-	limits = map[string]limit{}
-	for n, line := range properties.Lines(text) {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
-			continue
-		}
-		at := strings.LastIndexByte(line, '=') // a hash or a certificate's subject may contain "="
-		name, numbers, ok := line[:max(at, 0)], line[at+1:], at >= 0
-		first, second, two := strings.Cut(numbers, ",")
-		rate, wrong := strconv.ParseFloat(strings.TrimSpace(first), 64)
-		burst := 0.0
-		if two && wrong == nil {
-			burst, wrong = strconv.ParseFloat(strings.TrimSpace(second), 64)
-		}
-		if !ok || wrong != nil || !(rate >= 0 && rate <= 1e9) || !(burst >= 0 && burst <= 1e9) {
-			return nil, nil, fmt.Errorf("invalid line %d %q: expected name=rate or name=rate,burst, with numbers from 0 to 1e9", n+1, line)
-		}
-		l := tokenbucket.NewLimit(rate, burst)
-		if name = strings.TrimSpace(name); name == "*" {
-			fallback = &l
-			continue
-		}
-		limits[name] = l
-	}
-	return limits, fallback, nil
 }

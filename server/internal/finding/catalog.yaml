@@ -390,6 +390,12 @@
         - code: memory_full
           text: the tree has reached its memory limit
           next: troupe help limits
+    - meaning: "*Note.* A member's memory was resized after its start."
+      fix: Check that the tree [fits](limits.md#memory), and restart the member.
+      kinds:
+        - code: memory_limit_changed
+          text: its memory limit has changed since its start
+          next: troupe help limits
     - meaning: "*Note.* A subtree uses 80% or all of its quota. It is degraded for a minute after each rejected write."
       fix: Delete nodes, or [raise the quota](security.md#subtrees).
       kinds:
@@ -462,6 +468,18 @@
         - code: client_limits
           text: limits on clients are in effect
           next: troupe limit list
+    - meaning: A line in `stage.ratelimit.node` is invalid. The others apply.
+      fix: Correct it before a restart drops its previous limit.
+      kinds:
+        - code: rate_limit_invalid
+          text: a rate limit is invalid
+          next: troupe help configuration-stages
+    - meaning: "*Note.* A rate limit or quota such as `10,000` means 10."
+      fix: Write `10000`.
+      kinds:
+        - code: thousands_separator
+          text: a limit seems to have a thousands separator
+          next: troupe help configuration-stages
     - meaning: A member cannot decode the stored limits or users.
       fix: Upgrade it, or restore a backup.
       kinds:

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -23,6 +24,8 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
+	"github.com/troupekeeper/troupe/server/internal/tokenbucket"
+	"github.com/troupekeeper/troupe/server/stages"
 )
 
 // pollInterval bounds how late a limit expires, and how late a member applies the limits if it has missed applyCall.
@@ -54,7 +57,8 @@ func Start(env *command.Environment) (feature.Parts, error) {
 	connection.SetLimiter(env.Runtime, s.loadAndAdmit)
 	jsoncall.Handle(env.Members, applyCall, s.apply)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "limits", Interval: pollInterval, Run: func(context.Context) { s.update() }})
-	return feature.Parts{Stop: task.Stop, Findings: s.findings, Metrics: s.metrics(), Routes: []feature.Route{
+	findings := func() []feature.Finding { return append(s.findings(), nodeFindings(env)...) }
+	return feature.Parts{Stop: task.Stop, Findings: findings, Metrics: s.metrics(), Routes: []feature.Route{
 		{Pattern: "GET /limits", Need: access.Viewer, Handler: s.listRoute},
 		// The route is not marked Always: a client could then lock out the server's own user by changing the ACL of /.
 		{Pattern: "POST /limits", Need: access.Operator, Handler: s.changeRoute},
@@ -131,6 +135,45 @@ func (s *store) findings() []feature.Finding {
 		text = "1 limit on clients is in effect"
 	}
 	return []feature.Finding{{Code: "client_limits", Text: text}}
+}
+
+// groupedQuota matches a quota such as count=10,000, which means 10, or count=10.000, which means none.
+var groupedQuota = regexp.MustCompile(`=\d+[,.]\d\d`)
+
+// nodeFindings reports mistakes in the limits that users write into nodes, also only on the leader or a standalone server.
+func nodeFindings(env *command.Environment) (all []feature.Finding) {
+	view, rates, quota := env.View(), "", false
+	if status, member := env.Ensemble(); view == nil || (member && status.Leader != env.Members.Self()) {
+		return nil
+	}
+	view.Tree.Read(func(t *tree.Tree) {
+		for _, q := range t.Quotas() {
+			n, ok := t.LookupString(messages.QuotaPath + q.Root + "/" + messages.QuotaLimitNode)
+			quota = quota || (ok && groupedQuota.Match(n.Data()))
+		}
+		for _, a := range env.Stages {
+			if a.Help != stages.RateLimit().Help || a.Settings.Text("node") == "" { // a program's own stage can have the same ID
+				continue
+			}
+			if n, ok := t.LookupString(a.Settings.Text("node")); ok {
+				rates = string(messages.DecodeText(n.Data()))
+			}
+		}
+	})
+	_, invalid, grouped := tokenbucket.ParseTable(rates, nil)
+	if invalid > 0 {
+		all = append(all, feature.Finding{Code: "rate_limit_invalid", Degraded: true, Text: fmt.Sprintf("line %d of the rate limits "+
+			"(stage.ratelimit.node) is invalid, so a restart drops its limit: write name=rate or name=rate,burst, from 0 to 1e9", invalid)})
+	}
+	if grouped > 0 {
+		all = append(all, feature.Finding{Code: "thousands_separator", Text: fmt.Sprintf("line %d of the rate limits (stage.ratelimit.node) "+
+			"seems to have a thousands separator, but 10,000 and 10.000 mean a rate of 10: write 10000, or a space before a burst", grouped)})
+	}
+	if quota {
+		all = append(all, feature.Finding{Code: "thousands_separator", Next: "troupe cli find /zookeeper/quota -name zookeeper_limits",
+			Text: "a quota has a thousands separator, but 10,000 means 10, and 10.000 means no limit: write 10000"})
+	}
+	return all
 }
 
 func (s *store) metrics() []prometheus.Collector {

@@ -7,6 +7,9 @@ import (
 	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 // System returns the bytes of memory above which the operating system kills or throttles the process: the lower of the machine's memory
@@ -19,9 +22,21 @@ func System() int64 {
 // not include a soft limit that the server later derives from it.
 func Available() int64 { return available() }
 
+var systemAtStart = sync.OnceValue(System)
+
 var available = sync.OnceValue(func() int64 {
-	return lowest(memlimit.Limit(uint64(System())), memlimit.Limit(uint64(debug.SetMemoryLimit(-1))))
+	return lowest(memlimit.Limit(uint64(systemAtStart())), memlimit.Limit(uint64(debug.SetMemoryLimit(-1))))
 })
+
+// ChangeFindings reports if system, the current result of System, differs visibly from the one that Available has used.
+func ChangeFindings(system int64) []feature.Finding {
+	before, now := messages.FormatSize(systemAtStart()), messages.FormatSize(system)
+	if before == now || system == 0 {
+		return nil
+	}
+	return []feature.Finding{{Code: "memory_limit_changed", Text: "its memory limit has changed from " + before + " to " + now +
+		", but its own limits, such as maxTreeMemory, adapt only at a start: check that the tree fits, and then restart it"}}
+}
 
 // lowest returns the lowest of the limits, or 0 if there is none. It skips sources that fail or report no limit.
 func lowest(sources ...memlimit.Provider) (bytes int64) {

@@ -1,0 +1,47 @@
+package tokenbucket
+
+import (
+	"maps"
+	"testing"
+)
+
+func TestLimitsWithEachLineEnd(t *testing.T) {
+	for _, end := range []string{"\n", "\r\n", "\r"} {
+		limits, invalid, _ := ParseTable("# comment"+end+"a=1"+end+"b=2"+end+"*=3"+end, nil)
+		if invalid != 0 || len(limits) != 3 {
+			t.Errorf("%q: got %v and the invalid line %d, want two limits and a default", end, limits, invalid)
+		}
+	}
+}
+
+func TestInvalidLineKeepsThePreviousLimitOfItsName(t *testing.T) {
+	for _, name := range []string{"a", "*", "digest:ann", "digest:ann:aGFzaA=="} {
+		previous := map[string]Limit{name: {1, 1}, "changed": {1, 1}, "removed": {1, 1}}
+		mistakes := []string{"=20/s", " = -1", "=", "=NaN", "=1,000,000", "=1e10", "=5 # five"}
+		if name[len(name)-1] != '=' {
+			mistakes = append(mistakes, "", " 20", ": 20", ":20", "=x=y")
+		}
+		for _, mistake := range mistakes {
+			limits, invalid, _ := ParseTable("changed=2\n"+name+mistake+"\nchanged=x\nnew=3", previous)
+			if want := (map[string]Limit{name: {1, 1}, "changed": {2, 2}, "new": {3, 3}}); invalid != 2 || !maps.Equal(limits, want) {
+				t.Errorf("%q: got %v and the invalid line %d", name+mistake, limits, invalid)
+			}
+		}
+	}
+}
+
+func TestThousandsSeparators(t *testing.T) {
+	for want, all := range [][]string{
+		{"10000", "10,100", "100,200", "100,500", "10, 000", "5, 500", "0,100", "0.125", "1.5", "1000,2000", "5,1000", "10.0000"},
+		{"10,000", "1,000", "250,000", "2,500", "12,500", "1,000.5", "10.000", "1.500", "10,1.000", " 10,000 "},
+	} {
+		for _, numbers := range all {
+			if _, invalid, grouped := ParseTable("a="+numbers, nil); invalid != 0 || grouped != want {
+				t.Errorf("%q: invalid line %d, separator in line %d", numbers, invalid, grouped)
+			}
+		}
+	}
+	if limits, _, _ := ParseTable("a=10,000", nil); limits["a"] != (Limit{10, 10}) {
+		t.Errorf("the meaning has changed: %v", limits)
+	}
+}
