@@ -40,6 +40,6 @@ func TestRebalanceSelectsUsers(t *testing.T) {
 	} {
 		a.awaitOutput("rebalance --dry-run "+flags, "skipped 5 clients because of", "would move 1 client")
 	}
-	a.succeeds("rebalance --dry-run --skip-user sasl:flink", "matches no connected client", "would move 4 clients")
+	a.awaitOutput("rebalance --dry-run --skip-user sasl:flink", "matches no connected client", "would move 4 clients")
 	a.fails("rebalance --yes --skip-user flink", "moved 0 clients; 1 returned to a full member")
 }
