@@ -109,7 +109,8 @@ func TestRequestsAreReadWhileRepliesAreNot(t *testing.T) {
 		p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.RequestBudget = budget }})
 		var log bytes.Buffer
 		p.rt.Log = zerolog.New(&log).Level(zerolog.WarnLevel)
-		c, other := p.connect(nil), p.connect(nil)
+		c := p.connect(nil)
+		other := p.connect(nil)
 		c.createValue("/n", size)
 		c.peer.Window = 0
 		c.askMany(100, messages.OpGetData, getRequest("/n", false))

@@ -13,7 +13,8 @@ import (
 func TestMistakesInLimitsAreReported(t *testing.T) {
 	t.Parallel()
 	m := servertest.Standalone(t, "stages=ratelimit", "stage.ratelimit.node=/limits", "stage.ratelimit.wait=0")
-	c, ctx := m.Connect(), servertest.Context(t)
+	c := m.Connect()
+	ctx := servertest.Context(t)
 	for _, node := range [][2]string{
 		{"/limits", "orders=0,1\nsearch=20/s\nweb=10,000"}, {"/app", ""}, {"/zookeeper/quota/app", ""},
 		{"/zookeeper/quota/app/zookeeper_limits", "count=10,000,bytes=-1"}, {"/zookeeper/quota/app/zookeeper_stats", ""},

@@ -28,19 +28,18 @@ func RateLimit() custom.Spec {
 					"tenants), `identity` uses the client's verified identity or else its digest credentials, and `client` uses its IP address. " +
 					"A limit for digest:alice applies to any password, and one for digest:alice:HASH only to the right one. Clients can invent " +
 					"digest credentials, so use SASL, certificates or `client` against those that you do not trust."},
-			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Parent path of the tenants, if they are identified by path. Requests for " +
+			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Parent of the tenants with by=path. Requests for " +
 				"other paths are not limited, but those that cover all tenants, such as an export of the prefix, count for the tenant `/`."},
 			{Name: "rate", Kind: custom.KeyWhole, PerMember: true, Default: "0", Max: math.MaxInt32,
-				Help: "Requests per second per tenant on this server. With 0, only the limits in the znode named by stage.ratelimit.node apply."},
+				Help: "Requests per second per tenant on this server. With 0, only stage.ratelimit.node applies."},
 			{Name: "burst", Kind: custom.KeyWhole, PerMember: true, Default: "0", Max: math.MaxInt32,
-				Help: "Maximum burst of requests after an idle period. 0 " +
-					"means the number of requests allowed in one second."},
+				Help: "Maximum burst of requests after an idle period. 0 means one second's requests."},
 			{Name: "wait", Kind: custom.KeyMillis, PerMember: true, Default: "1000", Max: 5000,
 				Help: "How long a request may be delayed before it is rejected."},
 			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Whether to limit only writes."},
 			{Name: "node", Kind: custom.KeyPath, Default: "",
-				Help: "Path of a znode that holds per-tenant limits, one per line, as name=rate or name=rate,burst. The name * matches all other " +
-					"tenants. The znode is checked for changes every second. An invalid line keeps its name's previous limit until the stage restarts."},
+				Help: "A znode with lines of name=rate or name=rate,burst. The name * matches all other tenants. Changes apply within a second. " +
+					"An invalid line keeps its name's previous limit."},
 		},
 		Filter: rateLimitFilter,
 		New:    func(env *custom.Env) (custom.Stage, error) { return newRateLimit(env) },

@@ -21,15 +21,14 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-const long = `Disconnects clients of the fullest members, which then turn each of them away once, so that it tries another member. The
-leader postpones its expiry by up to three session timeouts or 30 s. Requests in progress fail with ConnectionLoss. A client that returns
-to a full member is left alone for 10 minutes, or after three returns if it opens new sessions.
+const long = `Disconnects clients of the fullest members, which turn each away once, so that it tries another member. Its session gets up to
+30 s more. Requests in progress fail with ConnectionLoss. A client that keeps returning to a full member is left alone for 10 minutes.
 
-Use --skip-user for clients that a disconnect harms. Flink restarts its jobs unless it tolerates suspended connections (see troupe help
-flink). aiozk can stall for a session timeout, and again at each later refused multi.
+Use --skip-user where a disconnect does harm. Flink restarts its jobs (see troupe help flink). aiozk can stall for a session timeout, and
+again at each later refused multi.
 
-ClickHouse, local sessions and sessions with a timeout below 6 s are never moved. All voters must be in sync, and support this command.
-The command exits with 1 if a client does not reconnect, or if a member ends up more than 10 % from the mean.`
+ClickHouse, local sessions and timeouts below 6 s are always skipped. All voters must be in sync, and support this command. It exits with 1
+if a client does not reconnect, or a member ends up over 10% from the mean.`
 
 const (
 	// maxFutile is the number of clients that may return to full members in a row before the command gives up.
@@ -67,11 +66,11 @@ func New() *cobra.Command {
 	}
 	f := operate.Add(c, true)
 	dry := c.Flags().Bool("dry-run", false, "print the plan; change nothing")
-	rate := c.Flags().Int("rate", 10, "the maximum number of clients to disconnect per second, up to 1000")
+	rate := c.Flags().Int("rate", 10, "disconnects per second, up to 1000")
 	owners := c.Flags().Bool("ephemerals", false, "also move owners of ephemeral nodes; Curator's LeaderLatch then gives up its leadership")
 	observers := c.Flags().Bool("observers", false, "include observers; use it only if the clients list them")
-	only := c.Flags().StringArray("only-user", nil, "move only this `user`, such as ann, sasl:ann or ip:10.0.0.5; can be repeated")
-	omit := c.Flags().StringArray("skip-user", nil, "never move this `user`; can be repeated")
+	only := c.Flags().StringArray("only-user", nil, "move only this `user`: ann, sasl:ann or ip:10.0.0.5; repeatable")
+	omit := c.Flags().StringArray("skip-user", nil, "never move this `user`; repeatable")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *rate < 1 || *rate > 1000 {
 			return operate.UsageError{Err: fmt.Errorf("invalid --rate %d: must be between 1 and 1000", *rate)}

@@ -36,7 +36,8 @@ func TestRebalanceSelectsUsers(t *testing.T) {
 		a.Members[0].Connect(func(o *client.Options) { o.Auth = []client.Auth{{Scheme: "digest", Auth: []byte(user + ":secret")}} })
 	}
 	for _, flags := range []string{
-		"--skip-user flink", "--skip-user digest:flink --skip-user other", "--only-user web", "--only-user web --only-user flink --skip-user flink",
+		"--skip-user flink", "--skip-user digest:flink --skip-user other", "--only-user web",
+		"--only-user web --only-user flink --skip-user flink",
 	} {
 		a.awaitOutput("rebalance --dry-run "+flags, "skipped 5 clients because of", "would move 1 client")
 	}

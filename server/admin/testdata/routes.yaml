@@ -136,10 +136,9 @@
       help: The plan of `troupe rebalance`.
       parameters: {ephemerals: include their owners, observers: include observers, only_user: repeatable, skip_user: repeatable}
     POST /rebalance:
-      help: Makes the plan's first moves, and waits for their clients. It returns `moved`, `returned` and the `missing` sessions.
+      help: Makes the plan's first `count` moves, and waits for their clients. It returns `moved`, `returned` and the `missing` sessions.
       parameters:
-        {count: the number of moves (required), ephemerals: include their owners, observers: include observers, only_user: repeatable,
-         skip_user: repeatable}
+        {count: required, ephemerals: include their owners, observers: include observers, only_user: repeatable, skip_user: repeatable}
     GET /limits: {help: "The [limits on clients](monitoring.md#slow-down-or-block-a-client) that are in effect."}
     POST /limits:
       help: >-

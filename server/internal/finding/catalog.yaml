@@ -390,8 +390,8 @@
         - code: memory_full
           text: the tree has reached its memory limit
           next: troupe help limits
-    - meaning: "*Note.* A member's memory was resized after its start."
-      fix: Check that the tree [fits](limits.md#memory), and restart the member.
+    - meaning: "*Note.* A member's memory limit has changed."
+      fix: Restart it if the tree [fits](limits.md#memory).
       kinds:
         - code: memory_limit_changed
           text: its memory limit has changed since its start
@@ -468,13 +468,13 @@
         - code: client_limits
           text: limits on clients are in effect
           next: troupe limit list
-    - meaning: A line in `stage.ratelimit.node` is invalid. The others apply.
-      fix: Correct it before a restart drops its previous limit.
+    - meaning: A line in `stage.ratelimit.node` is invalid.
+      fix: Correct it before any restart.
       kinds:
         - code: rate_limit_invalid
           text: a rate limit is invalid
           next: troupe help configuration-stages
-    - meaning: "*Note.* A rate limit or quota such as `10,000` means 10."
+    - meaning: "*Note.* A limit of `10,000` means 10."
       fix: Write `10000`.
       kinds:
         - code: thousands_separator

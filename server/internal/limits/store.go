@@ -142,14 +142,18 @@ var groupedQuota = regexp.MustCompile(`=\d+[,.]\d\d`)
 
 // nodeFindings reports mistakes in the limits that users write into nodes, also only on the leader or a standalone server.
 func nodeFindings(env *command.Environment) (all []feature.Finding) {
-	view, rates, quota := env.View(), "", false
+	var rates string
+	view := env.View()
 	if status, member := env.Ensemble(); view == nil || (member && status.Leader != env.Members.Self()) {
 		return nil
 	}
 	view.Tree.Read(func(t *tree.Tree) {
 		for _, q := range t.Quotas() {
-			n, ok := t.LookupString(messages.QuotaPath + q.Root + "/" + messages.QuotaLimitNode)
-			quota = quota || (ok && groupedQuota.Match(n.Data()))
+			if n, ok := t.LookupString(messages.QuotaPath + q.Root + "/" + messages.QuotaLimitNode); ok && groupedQuota.Match(n.Data()) {
+				all = append(all, feature.Finding{Code: "thousands_separator", Next: "troupe cli find /zookeeper/quota -name zookeeper_limits",
+					Text: "a quota has a thousands separator, but 10,000 means 10, and 10.000 means no limit: write 10000"})
+				break
+			}
 		}
 		for _, a := range env.Stages {
 			if a.Help != stages.RateLimit().Help || a.Settings.Text("node") == "" { // a program's own stage can have the same ID
@@ -168,10 +172,6 @@ func nodeFindings(env *command.Environment) (all []feature.Finding) {
 	if grouped > 0 {
 		all = append(all, feature.Finding{Code: "thousands_separator", Text: fmt.Sprintf("line %d of the rate limits (stage.ratelimit.node) "+
 			"seems to have a thousands separator, but 10,000 and 10.000 mean a rate of 10: write 10000, or a space before a burst", grouped)})
-	}
-	if quota {
-		all = append(all, feature.Finding{Code: "thousands_separator", Next: "troupe cli find /zookeeper/quota -name zookeeper_limits",
-			Text: "a quota has a thousands separator, but 10,000 means 10, and 10.000 means no limit: write 10000"})
 	}
 	return all
 }

@@ -30,12 +30,12 @@ var available = sync.OnceValue(func() int64 {
 
 // ChangeFindings reports if system, the current result of System, differs visibly from the one that Available has used.
 func ChangeFindings(system int64) []feature.Finding {
-	before, now := messages.FormatSize(systemAtStart()), messages.FormatSize(system)
-	if before == now || system == 0 {
-		return nil
+	now := messages.FormatSize(system)
+	if before := messages.FormatSize(systemAtStart()); before != now && system != 0 {
+		return []feature.Finding{{Code: "memory_limit_changed", Text: "its memory limit has changed from " + before + " to " + now +
+			", but its own limits, such as maxTreeMemory, adapt only at a start: check that the tree fits, and then restart it"}}
 	}
-	return []feature.Finding{{Code: "memory_limit_changed", Text: "its memory limit has changed from " + before + " to " + now +
-		", but its own limits, such as maxTreeMemory, adapt only at a start: check that the tree fits, and then restart it"}}
+	return nil
 }
 
 // lowest returns the lowest of the limits, or 0 if there is none. It skips sources that fail or report no limit.

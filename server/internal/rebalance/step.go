@@ -93,13 +93,13 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 // await keeps sessions alive until their clients have reconnected, and records the results. It takes at least a second, which limits the
 // pace. Some clients never resume a session, so a new one with the same address, logins and timeout counts as a reconnect.
 func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, known map[messages.SessionID]bool) {
-	rt, start := s.env.Runtime, time.Now()
+	start := time.Now()
 	ctx, cancel := context.WithTimeout(s.running, maxWait)
 	defer cancel()
 	for len(pending) > 0 && ctx.Err() == nil {
 		if v := s.env.View(); v != nil && v.Role == stage.RoleLeader {
 			for _, c := range pending {
-				rt.System.Root.Send(v.Sessions, session.Postpone{Session: c.Session})
+				s.env.Runtime.System.Root.Send(v.Sessions, session.Postpone{Session: c.Session})
 			}
 		}
 		time.Sleep(time.Second)
@@ -126,7 +126,7 @@ func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, 
 				p.Returned++
 				id := conns[i].Session
 				s.returned.Store(id, returns)
-				rt.Clock.After(retryInterval, func() { s.returned.Delete(id) })
+				s.env.Runtime.Clock.After(retryInterval, func() { s.returned.Delete(id) })
 			}
 			known[conns[i].Session] = true
 			return true
