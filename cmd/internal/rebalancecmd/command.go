@@ -67,8 +67,8 @@ func New() *cobra.Command {
 	f := operate.Add(c, true)
 	dry := c.Flags().Bool("dry-run", false, "print the plan; change nothing")
 	rate := c.Flags().Int("rate", 10, "disconnects per second, up to 1000")
-	owners := c.Flags().Bool("ephemerals", false, "also move owners of ephemeral nodes; Curator's LeaderLatch then gives up its leadership")
-	observers := c.Flags().Bool("observers", false, "include observers; use it only if the clients list them")
+	owners := c.Flags().Bool("ephemerals", false, "also move owners of ephemeral nodes; Curator's LeaderLatch then resigns")
+	observers := c.Flags().Bool("observers", false, "include observers, if the clients list them")
 	only := c.Flags().StringArray("only-user", nil, "move only this `user`: ann, sasl:ann or ip:10.0.0.5; repeatable")
 	omit := c.Flags().StringArray("skip-user", nil, "never move this `user`; repeatable")
 	c.RunE = func(c *cobra.Command, _ []string) error {
