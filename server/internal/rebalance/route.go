@@ -16,7 +16,6 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// callUserStep replaces callStep if users are selected, because a leader of release 0.6 would ignore the selection.
 const callMember, callStep, callUserStep = "rebalance.member", "rebalance.step", "rebalance.user-step"
 
 // options holds the parameters of the routes.
@@ -81,9 +80,12 @@ func (s *service) askLeader(ctx context.Context, o options) (*plan, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxWait+5*callTimeout)
 	defer cancel()
-	call := callStep
-	if len(o.Only)+len(o.Omit) > 0 {
-		call = callUserStep
+	if len(o.Only)+len(o.Omit) == 0 {
+		return members.Ask[*plan](ctx, s.env.Members, status.Leader, callStep, o)
 	}
-	return members.Ask[*plan](ctx, s.env.Members, status.Leader, call, o)
+	p, err := members.Ask[*plan](ctx, s.env.Members, status.Leader, callUserStep, o) // release 0.6 would ignore the users in a callStep
+	if errors.Is(err, members.ErrEarlierRelease) {
+		err = errors.New("the leader runs release 0.6 or earlier, which cannot select users: upgrade it")
+	}
+	return p, err
 }
