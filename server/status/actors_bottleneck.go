@@ -75,7 +75,7 @@ func (w actorWindow) bottleneck(nodes []ActorNode) *Bottleneck {
 	if waits := w.last().limitWaits - w.first().limitWaits; waits >= minDelays {
 		suspects = append(suspects, newSuspect(rankLimit, 0, nodeConnection, "limit",
 			"Client limits delayed requests %d times in %s; troupe limit list shows the affected clients.", waits, brief(w.length())))
-	} else if w.first().limited && w.last().limited {
+	} else if w.last().limited {
 		suspects = append(suspects, newSuspect(rankLimit, 0, nodeConnection, "limit",
 			"Client limits hold requests; troupe limit list shows the affected clients."))
 	}

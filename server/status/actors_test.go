@@ -82,7 +82,7 @@ func TestBottleneck(t *testing.T) {
 		{"a follower waits for its leader", Follower, custom.BeforeRequest, func(_, s *actorSample) { s.writes = total{4e6, 80} },
 			"learner leader Writes wait 50 ms for the leader, server 2"},
 		{"a client limit", Leader, custom.BeforePrep, func(_, s *actorSample) { s.limitWaits = 500 }, "connection limit Client limits"},
-		{"a block", Leader, custom.BeforePrep, func(a, b *actorSample) { a.limited = true; b.limited = true }, "connection limit Client limits"},
+		{"a block", Leader, custom.BeforePrep, func(_, s *actorSample) { s.limited = true }, "connection limit Client limits"},
 		{"an earlier limit", Leader, custom.BeforePrep, func(a, b *actorSample) { a.limitWaits, b.limitWaits = 500, 500 }, ""},
 		{"a slow disk outweighs a limit", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(40, 0, 80, 1, 1); s.limitWaits = 9 },
 			"sync disk"},
