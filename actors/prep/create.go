@@ -94,8 +94,12 @@ func (p *Processor) checkCreator(r *messages.Request, q *jute.CreateRequest, par
 	case p.allowedChild(r, q.Path, parentPath, parent.acl, messages.PermCreate):
 		return messages.ErrOK
 	}
-	// Applications create each node on the path to their root, and ignore only NodeExists.
-	if _, exists := p.pending.get(q.Path); exists && (byParent || p.client(r).HasHomeBelow(q.Path)) {
+	// Applications create each node on the path to their root, and ignore only NodeExists. In other places, a client that may only read
+	// must get NoAuth as from ZooKeeper, because that is how it learns that it has been fenced.
+	node, exists := p.pending.get(q.Path)
+	restricted := slices.ContainsFunc(p.opts.RootACL, func(entry messages.ACL) bool { return slices.Contains(parent.acl, entry) })
+	isTop := isRoot || (restricted && parentPath == messages.RootPath && q.Path != messages.RootPath)
+	if exists && (byParent || p.client(r).HasHomeBelow(q.Path) || (isTop && p.allowed(r, q.Path, node.acl, messages.PermRead))) {
 		return messages.ErrNodeExists
 	}
 	return messages.ErrNoAuth

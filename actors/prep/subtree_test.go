@@ -139,6 +139,54 @@ func TestRootOfASubtreeBelongsToItsOwner(t *testing.T) {
 	d.wantACL(policy.Private("red"), "/red", "/open/red")
 }
 
+// createsOf returns the result of each form of create whose path is not changed by a sequence number.
+func (d *kit) createsOf(path string) []messages.ErrCode {
+	ttl := jute.CreateRequest{Path: path, ACL: actortest.OpenACL(), Flags: stage.FlagTTL, TTL: 1000}
+	keeper := jute.CreateRequest{Path: path}
+	unlessExists := d.code(messages.OpCreateIfNotExists, keeper.Append(nil, messages.OpCreateIfNotExists))
+	if unlessExists == messages.ErrOK {
+		unlessExists = messages.ErrNodeExists
+	}
+	return []messages.ErrCode{
+		d.create(path, 0), d.create(path, stage.FlagEphemeral), d.createSized(messages.OpCreate2, path, 0, 0),
+		d.createSized(messages.OpCreateContainer, path, 0, stage.FlagContainer),
+		d.code(messages.OpCreateTTL, ttl.Append(nil, messages.OpCreateTTL)), unlessExists,
+		d.code(messages.OpMulti, jute.AppendMulti(nil, []jute.MultiOp{{Op: messages.OpCreate, Record: sizedCreate(path, 0, 0)}})),
+	}
+}
+
+func TestReaderGetsNodeExistsOnlyForTopNodes(t *testing.T) {
+	reader := messages.Identity{Scheme: messages.SchemeDigest, ID: "app:hash"}
+	readable := append(slices.Clone(amyOnly), messages.ACL{Perms: messages.PermRead, ID: reader})
+	for name, c := range map[string]struct {
+		configured, root []messages.ACL
+		belowRoot        messages.ErrCode
+	}{
+		"closed by init":         {amyOnly, amyOnly, messages.ErrNodeExists},
+		"and opened for reading": {amyOnly, readable, messages.ErrNodeExists},
+		"closed by a client":     {nil, amyOnly, messages.ErrNoAuth},
+		"replaced by a client":   {amyOnly, policy.Private("blue"), messages.ErrNoAuth},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newSubtreeKit(t, stage.PrepOptions{RootACL: c.configured, ExtendedTypes: true, Keeper: stage.NewKeeper(true)})
+			d.as(superuser).wantAll(messages.ErrOK, d.replaceACL("/", c.root), d.replaceACL("/open", readable),
+				d.createWith("/open/fenced", "", readable), d.createWith("/private", "", amyOnly),
+				d.replaceACL("/open/red", readable), d.createWith("/open/red/fenced", "", readable))
+			d.as(reader)
+			for path, want := range map[string]messages.ErrCode{
+				"/open": c.belowRoot, "/open/red": messages.ErrNodeExists,
+				"/": messages.ErrNoAuth, "/absent": messages.ErrNoAuth, "/private": messages.ErrNoAuth, "/red": messages.ErrNoAuth,
+				"/open/fenced": messages.ErrNoAuth, "/open/red/fenced": messages.ErrNoAuth,
+			} {
+				if got := d.createsOf(path); slices.ContainsFunc(got, func(code messages.ErrCode) bool { return code != want }) {
+					t.Errorf("%s: %v, want %v", path, got, want)
+				}
+			}
+			d.wantAll(messages.ErrNoAuth, d.create("/open", stage.FlagSequential), d.create("/open/red", stage.FlagSequential))
+		})
+	}
+}
+
 func TestCreatorACLInASubtreeOmitsThePassword(t *testing.T) {
 	digest := messages.Identity{Scheme: messages.SchemeDigest, ID: "red:hash"}
 	d := newSubtreeKit(t, stage.PrepOptions{}).as(identityOf("red"), digest)
