@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -81,12 +82,17 @@ func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error)
 	if !messages.ValidPath(path) {
 		return nil, misuse("path must be a node path, such as /app/config")
 	}
+	visible := s.visibleTo(ctx)
+	if !visible.Path(path) {
+		return nil, s.hiddenError(path)
+	}
 	if v.Get("below") == "true" {
 		return s.Below(ctx, path), nil
 	}
 	list, total, err := s.watchers(ctx, path)
 	missing, err := missingOf(err)
-	return Watching{Watchers: list, Total: total, Missing: missing}, err
+	shown := slices.DeleteFunc(list, func(w Watcher) bool { return !visible.Path(w.Path) }) // a node above the caller's subtree may be hidden
+	return Watching{Watchers: shown, Total: total - len(list) + len(shown), Missing: missing}, err
 }
 
 // AnswerSession describes the session in the id parameter: its client, ephemerals and watches. The parameters "paths" and "watches" are

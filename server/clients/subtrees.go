@@ -86,11 +86,8 @@ func (s *Service) answerSubtrees(ctx context.Context, v url.Values) (any, error)
 	if err = cmp.Or(err, q.check()); err != nil {
 		return nil, err
 	}
-	if s.o.View() == nil && !s.visibleTo(ctx).All() { // the ACLs are unknown
-		return nil, ErrNotServing
-	}
 	if !s.visibleTo(ctx).PastPath(q.Path) { // the totals would confirm a guessed name
-		return nil, fmt.Errorf("cannot show %s: an ancestor may not be listed or does not exist: %w", q.Path, messages.ErrNoAuth)
+		return nil, s.hiddenError(q.Path)
 	}
 	sum, all := s.sumSubtrees(ctx, q)
 	visible := s.visibleTo(ctx)
@@ -107,6 +104,14 @@ func (s *Service) answerSubtrees(ctx context.Context, v url.Values) (any, error)
 	sum.Matching, sum.Hidden = len(sum.Subtrees), len(all)-len(sum.Subtrees)
 	sum.Subtrees = sum.Subtrees[:min(sum.Matching, cmp.Or(limit, defaultRows), maxRows)]
 	return sum, nil
+}
+
+// hiddenError returns the error for a path that the caller may not see.
+func (s *Service) hiddenError(path string) error {
+	if s.o.View() == nil { // the ACLs are unknown
+		return ErrNotServing
+	}
+	return fmt.Errorf("cannot show %s: an ancestor may not be listed or does not exist: %w", path, messages.ErrNoAuth)
 }
 
 // sumSubtrees has all members measure concurrently. It returns the totals and, separately, all subtrees by path.

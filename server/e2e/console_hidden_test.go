@@ -124,6 +124,30 @@ func TestACLsDecideOnEveryRoute(t *testing.T) {
 	}
 }
 
+func TestWatchersOfAHiddenNodeAreHidden(t *testing.T) {
+	t.Parallel()
+	p, c := openWithRoles(t)
+	createWithACL(t, c, "/closed", "", creatorOnly)
+	createWithACL(t, c, "/closed/watched", "")
+	for _, path := range []string{"/closed", "/closed/watched"} {
+		if _, _, err := c.GetW(t.Context(), path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, route := range []string{"/watchers?", "/watchers?below=true&", "/console/api/watchers?", "/console/api/watchers?below=true&"} {
+		watched := p.textAs("olga", route+"path=/closed/watched")
+		absent := p.textAs("olga", route+"path=/closed/absent")
+		if strings.ReplaceAll(watched, "watched", "absent") != absent || !strings.Contains(watched, "may not be listed") {
+			t.Errorf("%s responds to an operator with %s and with %s", route, watched, absent)
+		}
+		for user, path := range map[string]string{"ann": "/closed/watched", "adam": "/closed/watched", "olga": "/closed"} {
+			if text := p.textAs(user, route+"path="+path); !strings.Contains(text, `"total":1`) && !strings.Contains(text, `"sessions":1`) {
+				t.Errorf("%s hides the watcher of %s from %s: %s", route, path, user, text)
+			}
+		}
+	}
+}
+
 func TestMetricsHideTheChildrenOfAClosedRoot(t *testing.T) {
 	t.Parallel()
 	p, c := openWithRoles(t)
