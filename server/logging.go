@@ -2,12 +2,12 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -204,28 +204,24 @@ func consoleWriter(out io.Writer, colors bool) io.Writer {
 		}
 		return t.Local().Format("2006-01-02 15:04:05.000")
 	}
-	w.FormatPartValueByName = func(v any, _ string) string {
-		text, _ := v.(string)
-		return fmt.Sprintf("%-*s", componentWidth, text)
-	}
-	w.FormatMessage = func(v any) string {
-		text, _ := v.(string)
-		return text
-	}
+	w.FormatPartValueByName = func(v any, _ string) string { return fmt.Sprintf("%-*s", componentWidth, cmp.Or(v, "")) }
+	w.FormatMessage = func(v any) string { return fmt.Sprintf("%s", cmp.Or(v, "")) }
 	// The library quotes only the string values that follow the message. It prints names, columns, lists and objects unescaped.
 	w.FormatPrepare = func(fields map[string]any) error {
-		for name, value := range maps.Clone(fields) {
+		for name, value := range fields {
 			switch v := value.(type) {
 			case string:
 				if slices.Contains(w.PartsOrder, name) {
-					value = messages.Printable(strings.ReplaceAll(v, "\t", " "))
+					fields[name] = messages.Printable(strings.ReplaceAll(v, "\t", " "))
 				}
 			case []any, map[string]any:
 				text, _ := zerolog.InterfaceMarshalFunc(v) // it has just been decoded
-				value = json.RawMessage(messages.Printable(string(text)))
+				fields[name] = json.RawMessage(messages.Printable(string(text)))
 			}
-			delete(fields, name)
-			fields[messages.Printable(name)] = value
+			if printable := messages.Printable(name); printable != name {
+				fields[printable] = fields[name]
+				delete(fields, name)
+			}
 		}
 		return nil
 	}
