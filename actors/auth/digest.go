@@ -2,6 +2,7 @@ package auth
 
 import (
 	"cmp"
+	"crypto/fips140"
 	"crypto/sha1" //nolint:gosec // the digest that the ACLs of existing deployments hold
 	"crypto/sha256"
 	"crypto/sha512"
@@ -18,9 +19,13 @@ type Digest struct {
 	Hash  func([]byte) []byte // SHA-1 unless the key DigestAuthenticationProvider.digestAlg says otherwise
 }
 
-// digests has one provider for each supported algorithm.
+// digests has one provider for each supported algorithm. In FIPS 140-only mode, SHA-1 serves only to mask stored ACLs (ReportedName).
 var digests = map[string]*Digest{
-	"SHA1":   {Hash: func(b []byte) []byte { s := sha1.Sum(b); return s[:] }}, //nolint:gosec // existing ACLs hold this digest
+	"SHA1": {Hash: func(b []byte) []byte {
+		var sum [sha1.Size]byte
+		fips140.WithoutEnforcement(func() { sum = sha1.Sum(b) }) //nolint:gosec // existing ACLs hold this digest
+		return sum[:]
+	}},
 	"SHA256": {Hash: func(b []byte) []byte { s := sha256.Sum256(b); return s[:] }},
 	"SHA512": {Hash: func(b []byte) []byte { s := sha512.Sum512(b); return s[:] }},
 }
@@ -47,8 +52,11 @@ func NewDigest(super, algorithm string) (*Digest, error) {
 // Scheme is "digest".
 func (*Digest) Scheme() string { return messages.SchemeDigest }
 
-// Authenticate accepts all credentials: whoever knows the password has the id.
+// Authenticate accepts all credentials, because the id depends on the password. It fails only for SHA-1 in FIPS 140-only mode.
 func (d *Digest) Authenticate(_ Peer, credentials []byte) ([]messages.Identity, error) {
+	if fips140.Enforced() && len(d.Hash(nil)) == sha1.Size {
+		return nil, fmt.Errorf("%w: the scheme digest uses SHA-1, which FIPS 140-only mode forbids: see troupe help fips", ErrRefused)
+	}
 	id := d.ID(string(credentials))
 	ids := []messages.Identity{{Scheme: messages.SchemeDigest, ID: id}}
 	if d.Super != "" && id == d.Super {

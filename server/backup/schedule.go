@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"crypto/fips140"
 	"errors"
 	"fmt"
 	"path"
@@ -260,7 +261,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		due = gap
 	}
 	if due || s.Problem() != nil {
-		bucket.AbortUploads(fsys, s.o.Dir, func(url string) bool { return s.owns(h, url) })
+		fips140.WithoutEnforcement(func() { bucket.AbortUploads(fsys, s.o.Dir, func(url string) bool { return s.owns(h, url) }) })
 	}
 	if due {
 		view := s.service.o.View()

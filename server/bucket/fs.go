@@ -2,6 +2,7 @@ package bucket
 
 import (
 	"context"
+	"crypto/fips140"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -129,7 +130,11 @@ type entry struct {
 type option = func(*s3.Options)
 
 // do runs a request. An error makes the mount fail, unless it is one of the tolerated ones.
-func (m *mount) do(operation string, k key, request func(*s3.Client, option) error, tolerated ...error) error {
+func (m *mount) do(operation string, k key, request func(*s3.Client, option) error, tolerated ...error) (err error) {
+	if fips140.Enforced() { // MD5 is only a checksum here, and the library's SHA-1 only names a cache file; TLS stays restricted
+		fips140.WithoutEnforcement(func() { err = m.do(operation, k, request, tolerated...) })
+		return err
+	}
 	m.mu.Lock()
 	failure, responded := m.failure, m.responded
 	m.mu.Unlock()

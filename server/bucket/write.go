@@ -3,6 +3,7 @@ package bucket
 import (
 	"bytes"
 	"context"
+	"crypto/fips140"
 	"crypto/md5" //nolint:gosec // S3 defines Content-MD5, which only detects transmission errors
 	"encoding/base64"
 	"errors"
@@ -202,7 +203,7 @@ func (u *upload) abort() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.m.ctx), cleanupTimeout)
 	defer cancel()
 	defer context.AfterFunc(u.m.ctx, func() { time.AfterFunc(exitTimeout, cancel) })()
-	u.m.endpoint.abort(ctx, u.multipart)
+	fips140.WithoutEnforcement(func() { u.m.endpoint.abort(ctx, u.multipart) }) // see mount.do
 }
 
 // abort aborts an upload. If the store does not respond, the upload is remembered for AbortUploads.

@@ -1,6 +1,7 @@
 package users
 
 import (
+	"crypto/fips140"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
@@ -51,6 +52,8 @@ func NewPassword(name, password string) (Password, error) {
 		return nil, err
 	}
 	switch {
+	case fips140.Enforced():
+		return nil, errors.New("the passwords of stored users are hashed with MD5, which FIPS 140-only mode forbids: see troupe help fips")
 	case password == "":
 		return nil, errors.New("the password is empty")
 	case len(password) > maxPasswordBytes:

@@ -3,6 +3,7 @@ package provision
 import (
 	"bytes"
 	"cmp"
+	"crypto/fips140"
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
@@ -155,8 +156,14 @@ func (b *batch) addKeyP12(dir string, text []byte) error {
 // mayReplaceP12 reports whether a PKCS12 file may be written. A file with another password is the user's own, and causes a warning.
 func (b *batch) mayReplaceP12(dir, name, password string) bool {
 	path := filepath.Join(b.dir, dir, name)
+	if fips140.Enforced() && name == keyP12File {
+		b.warn("%s was not written, because it needs SHA-1, which FIPS 140-only mode forbids: use the PEM file", path)
+		return false
+	}
 	old, _ := limited.ReadFile(path, limited.Keys) // writing the file reports the error
-	if _, _, _, err := pkcs12.DecodeChain(old, password); errors.Is(err, pkcs12.ErrIncorrectPassword) {
+	var err error
+	fips140.WithoutEnforcement(func() { _, _, _, err = pkcs12.DecodeChain(old, password) }) // this only recognizes the user's own file
+	if errors.Is(err, pkcs12.ErrIncorrectPassword) {
 		b.warn("%s was not updated, because it has an unknown password: update it yourself, or remove it and run troupe cert renew", path)
 		return false
 	}

@@ -16,7 +16,8 @@ func hasCRL(crls [][]byte, der []byte) bool {
 // signedBy returns those of the CRLs that a CA has signed.
 func signedBy(issuer *x509.Certificate, crls ...[]byte) (lists []*x509.RevocationList) {
 	for _, der := range crls {
-		if list, err := x509.ParseRevocationList(der); err == nil && list.CheckSignatureFrom(issuer) == nil {
+		list, err := x509.ParseRevocationList(der) // another CA's CRL may be signed with SHA-1, whose check panics in FIPS 140-only mode
+		if err == nil && bytes.Equal(list.RawIssuer, issuer.RawSubject) && list.CheckSignatureFrom(issuer) == nil {
 			lists = append(lists, list)
 		}
 	}

@@ -120,7 +120,7 @@ func (z *Authorizer) LogIn(w http.ResponseWriter, r *http.Request) {
 		ids: slices.Concat(c.fromHeader, c.fromPassword), network: network(c.Address),
 		expires: z.o.Runtime.Clock.MonoUs() + loginLifetime.Microseconds(),
 	}
-	if user, password, ok := r.BasicAuth(); ok {
+	if user, password, ok := r.BasicAuth(); ok && c.verified { // otherwise MD5 may be forbidden
 		if secret := digestmd5.Clients.Secrets(user, password)[0]; z.accepts(user, secret) {
 			l.user, l.secret = user, &secret
 		}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"crypto/fips140"
 	"fmt"
 	"net/http"
 	"slices"
@@ -75,6 +76,8 @@ func (z *Authorizer) explain(c *Caller, rule Rule) *Rejection {
 	switch {
 	case c.rootACL == nil && !c.refused && c.granted == Nobody && (z.rootGrants(c) || c.owner && !z.o.Closed):
 		return &Rejection{Status: http.StatusServiceUnavailable, Text: sentences(notServing, z.remedy(c, rule)), code: errcode.NoLeader}
+	case !valid && (c.refused || c.basic) && fips140.Enforced():
+		return &Rejection{Status: http.StatusUnauthorized, Text: "Not authenticated: the login is wrong, or FIPS 140-only mode forbids its hash"}
 	case !valid && (c.refused || c.basic): // a 401 makes a browser prompt for another password
 		return &Rejection{Status: http.StatusUnauthorized, Text: sentences("Not authenticated: the user name or password is wrong, or the "+
 			"user lacks the role "+rule.Need.String(), z.remedy(c, rule))}

@@ -2,7 +2,9 @@ package encryption
 
 import (
 	"bytes"
+	"crypto/fips140"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -34,6 +36,9 @@ type ring struct {
 // Generate returns the contents of a new key file, in the form that age-keygen writes.
 func Generate() ([]byte, error) {
 	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // age before 1.3 cannot use a post-quantum key
+	if err == nil {
+		_, err = parseRing([]byte(identity.String())) // the library ignores that FIPS 140-only mode forbids X25519
+	}
 	if err != nil {
 		return nil, fmt.Errorf("generate a key for backups: %w", err)
 	}
@@ -84,6 +89,9 @@ func (k *Keys) use(text []byte) error {
 }
 
 func parseRing(text []byte) (*ring, error) {
+	if fips140.Enforced() { // the library would never finish parsing a post-quantum key
+		return nil, errors.New("encrypted backups use X25519 and ChaCha20, which FIPS 140-only mode forbids")
+	}
 	var trimmed bytes.Buffer
 	for line := range strings.Lines(messages.DecodeSecret(text)) {
 		fmt.Fprintln(&trimmed, strings.TrimSpace(line))

@@ -1,6 +1,7 @@
 package digestmd5
 
 import (
+	"crypto/fips140"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -51,6 +52,9 @@ func (e *clientExchange) User() string { return e.client.user }
 
 // Step implements sasl.Exchange.
 func (e *clientExchange) Step(token []byte) (reply []byte, done bool, err error) {
+	if fips140.Enforced() {
+		return nil, false, errFIPS
+	}
 	if len(token) == 0 && e.step == stepEmpty {
 		e.step = stepResponse
 		return []byte{}, false, nil

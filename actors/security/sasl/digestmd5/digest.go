@@ -1,6 +1,7 @@
 package digestmd5
 
 import (
+	"crypto/fips140"
 	"crypto/md5" //nolint:gosec // DIGEST-MD5 requires MD5
 	"crypto/rand"
 	"encoding/base64"
@@ -52,8 +53,11 @@ func (p *proof) rspauth() string { return p.value(":") }
 type Secret [md5.Size]byte
 
 // Secrets returns the secrets that a client may derive from a password. RFC 2831 requires names and passwords to be hashed as Latin-1 if
-// possible, but some clients always use UTF-8, so there can be two. The first is the one for UTF-8.
+// possible, but some clients always use UTF-8, so there can be two. The first is the one for UTF-8. In FIPS 140-only mode, there is none.
 func (s Service) Secrets(user, password string) []Secret {
+	if fips140.Enforced() {
+		return nil
+	}
 	p := proof{user: user, realm: s.Host, password: password, utf8: true}
 	wide := p.hashPassword()
 	p.utf8 = false

@@ -1,6 +1,7 @@
 package digestmd5
 
 import (
+	"crypto/fips140"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 
 // errBadCredentials deliberately does not reveal whether the user exists.
 var errBadCredentials = fmt.Errorf("%w: wrong user name or password", sasl.ErrRefused)
+
+var errFIPS = fmt.Errorf("%w: DIGEST-MD5 uses MD5, which FIPS 140-only mode forbids: see troupe help fips", sasl.ErrRefused)
 
 // Server is the server side of DIGEST-MD5.
 type Server struct {
@@ -65,11 +68,11 @@ func (s *Server) Start(string) (sasl.Exchange, error) { return &serverExchange{s
 // CheckPassword implements sasl.PasswordChecker. It compares hashes, so that the password's length stays secret too.
 func (s *Server) CheckPassword(user, password string) (known, correct bool) {
 	secrets, known := s.candidates(user)
-	got := s.service.Secrets(user, password)[0]
+	got := s.service.Secrets(user, password)
 	for i := range secrets {
-		correct = subtle.ConstantTimeCompare(got[:], secrets[i][:]) == 1 || correct
+		correct = (len(got) > 0 && subtle.ConstantTimeCompare(got[0][:], secrets[i][:]) == 1) || correct
 	}
-	return known, correct && known
+	return known && len(got) > 0, correct && known
 }
 
 type serverExchange struct {
@@ -89,6 +92,8 @@ func (e *serverExchange) User() string { return e.user }
 // Step answers the first token, which should be empty, with the challenge. It answers the client's response with rspauth.
 func (e *serverExchange) Step(token []byte) (reply []byte, done bool, err error) {
 	switch {
+	case fips140.Enforced():
+		return nil, false, errFIPS
 	case e.ended:
 		return nil, false, fmt.Errorf("%w: the SASL exchange is already complete", sasl.ErrRefused)
 	case len(token) > maxToken:

@@ -1,6 +1,7 @@
 package gssapi
 
 import (
+	"crypto/fips140"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -11,7 +12,7 @@ import (
 )
 
 // encryptions maps the supported encryption types to their key sizes in bytes. Older types are not supported, because they are insecure
-// and use a different token format for security layers.
+// and use a different token format for security layers. FIPS 140-only mode also excludes the first two, which use SHA-1.
 var encryptions = map[int32]int{
 	etypeID.AES128_CTS_HMAC_SHA1_96:    16,
 	etypeID.AES256_CTS_HMAC_SHA1_96:    32,
@@ -19,7 +20,9 @@ var encryptions = map[int32]int{
 	etypeID.AES256_CTS_HMAC_SHA384_192: 32,
 }
 
-func unsupported(encryption int32) bool { return encryptions[encryption] == 0 }
+func unsupported(id int32) bool {
+	return encryptions[id] == 0 || (fips140.Enforced() && id < etypeID.AES128_CTS_HMAC_SHA256_128)
+}
 
 // confounder is the length of the random prefix of every encrypted message.
 const confounder = 16
@@ -37,8 +40,8 @@ func encryptionName(id int32) string {
 // checkEncryption rejects an unsupported encryption type.
 func checkEncryption(id int32) error {
 	if unsupported(id) {
-		return fmt.Errorf("unsupported key (%s): only aes128-cts and aes256-cts with SHA-1 or SHA-2 are supported, even with "+
-			"allow_weak_crypto; check permitted_enctypes in krb5.conf and the principals' keys at the KDC", encryptionName(id))
+		return fmt.Errorf("unsupported key (%s): only aes128-cts and aes256-cts with SHA-1 or SHA-2 are supported (only SHA-2 in FIPS "+
+			"140-only mode), even with allow_weak_crypto; check permitted_enctypes in krb5.conf and the keys at the KDC", encryptionName(id))
 	}
 	return nil
 }
@@ -89,8 +92,8 @@ func decrypt(data types.EncryptedData, key types.EncryptionKey, usage uint32) (p
 // guard converts a panic in the Kerberos library into an error.
 func guard(read func() error) (err error) {
 	defer func() {
-		if recover() != nil {
-			err = errors.New("malformed Kerberos data")
+		if reason := recover(); reason != nil {
+			err = fmt.Errorf("unsupported or malformed Kerberos data: %v", reason)
 		}
 	}()
 	return read()

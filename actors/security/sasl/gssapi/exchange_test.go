@@ -1,8 +1,10 @@
 package gssapi
 
 import (
+	"crypto/fips140"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -74,6 +76,36 @@ func TestExchange(t *testing.T) {
 				t.Errorf("user %q, %v", user, err)
 			}
 		})
+	}
+}
+
+// TestFIPSMode starts itself again, because a process cannot change the mode.
+func TestFIPSMode(t *testing.T) {
+	if !fips140.Enforced() {
+		self := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFIPSMode$")
+		self.Env = append(os.Environ(), "GODEBUG=fips140=only")
+		if out, err := self.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return
+	}
+	for encryption := range encryptions {
+		k := fileKey{zk, encryption, 2, "server"}
+		var held *ticket
+		var token []byte
+		fips140.WithoutEnforcement(func() {
+			held = issue(t, alice, zk, k, nil)
+			_, token = initialToken(t, held, 0)
+		})
+		_, onClient := exchange(t, holding(t, held), listen(t, nil, zk, k))
+		server, _ := listen(t, nil, zk, k).Start("")
+		_, _, onServer := server.Step(token)
+		forbidden := strings.Contains(encryptionName(encryption), "sha1")
+		for _, err := range []error{onClient, onServer} {
+			if forbidden != (err != nil) || (forbidden && !strings.Contains(err.Error(), "only SHA-2 in FIPS 140-only mode")) {
+				t.Errorf("%s: %v", encryptionName(encryption), err)
+			}
+		}
 	}
 }
 

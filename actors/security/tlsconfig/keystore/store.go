@@ -3,6 +3,7 @@ package keystore
 import (
 	"bytes"
 	"crypto"
+	"crypto/fips140"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -77,7 +78,12 @@ const asn1Sequence = 0x30
 
 // Parse parses a keystore or truststore. As in ZooKeeper, the same password protects the file and its keys. An empty password means
 // none.
-func Parse(file []byte, password string) (Contents, error) {
+func Parse(file []byte, password string) (c Contents, err error) {
+	defer func() { // Go panics for a forbidden algorithm, except that the JKS library reports a damaged file
+		if fips140.Enforced() && (recover() != nil || KindOf(file) == JKS) {
+			err = errors.New("the file needs SHA-1, MD5 or an old cipher, which FIPS 140-only mode forbids: convert it with AES and SHA-256")
+		}
+	}()
 	switch KindOf(file) {
 	case JKS:
 		return parseJKS(file, password)

@@ -2,6 +2,7 @@ package revocation
 
 import (
 	"bytes"
+	"crypto/fips140"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
@@ -104,6 +105,10 @@ func parseList(der []byte) (*List, error) {
 	l := &List{revoked: map[string]bool{}}
 	if rest, err := asn1.Unmarshal(der, &l.signed); err != nil || len(rest) > 0 {
 		return nil, errors.Join(errUnreadable, err)
+	}
+	withSHA1 := []string{"1.2.840.113549.1.1.5", "1.3.14.3.2.29", "1.2.840.10040.4.3", "1.2.840.10045.4.1"} // RSA twice, DSA and ECDSA
+	if fips140.Enforced() && slices.Contains(withSHA1, l.signed.Algorithm.Algorithm.String()) {
+		return nil, errors.New("the CRL is signed with SHA-1, which FIPS 140-only mode forbids: reissue it with SHA-256")
 	}
 	body := &l.signed.Body
 	for _, e := range body.Extensions {

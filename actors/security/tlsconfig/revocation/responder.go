@@ -3,6 +3,7 @@ package revocation
 import (
 	"bytes"
 	"context"
+	"crypto/fips140"
 	"crypto/sha256"
 	"crypto/x509"
 	"errors"
@@ -35,6 +36,9 @@ func (r *responders) query(ctx context.Context, cert, issuer *x509.Certificate) 
 }
 
 func (r *responders) fetch(ctx context.Context, cert, issuer *x509.Certificate) (revoked bool, until time.Time, err error) {
+	if fips140.Enforced() {
+		return false, until, errors.New("OCSP requests use SHA-1, which FIPS 140-only mode forbids: use CRLs")
+	}
 	question, err := ocsp.CreateRequest(cert, issuer, nil)
 	if err != nil {
 		return false, until, err

@@ -2,10 +2,12 @@ package certpath
 
 import (
 	"bytes"
+	"crypto/fips140"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -150,6 +152,10 @@ func (s *search) signs(issuer, c *x509.Certificate) bool {
 	}
 	if err := checkKey(issuer); err != nil {
 		s.err = violation(issuer, err)
+		return false
+	}
+	if fips140.Enforced() && strings.Contains(c.SignatureAlgorithm.String(), "SHA1") {
+		s.err = violation(c, errors.New("it is signed with SHA-1, which FIPS 140-only mode forbids: reissue it with SHA-256"))
 		return false
 	}
 	err := issuer.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature)
