@@ -127,7 +127,7 @@
       help: The queues of locks and elections.
       parameters: {path: return the queue or the owners at this node, filter: list only the queues whose paths contain this text}
     GET /watchers:
-      help: The clients that watch a node. 403 for a [hidden node](security.md#hidden-node-names).
+      help: The watchers of a [visible](security.md#hidden-node-names) node.
       parameters: {path: the node (required), below: count the watches on the node and its descendants instead}
     POST /log-level:
       help: Makes the members' logs more verbose for a time. It returns `members`, each with `member` and its `level` or a `problem`.
