@@ -10,6 +10,7 @@ const (
 	ClientDisconnected ClientEventKind = "disconnected" // a connection that served the session has closed
 	ClientRefused      ClientEventKind = "refused"      // a connection has closed before it could resume or, with Session 0, open a session
 	ClientDenied       ClientEventKind = "denied"       // a request has failed with ErrNoAuth
+	ClientFailed       ClientEventKind = "failed"       // a write has failed with another error, which is in Text
 	SessionCondemned   ClientEventKind = "condemned"    // this server has decided to end the session, and is about to request that
 	SessionEnded       ClientEventKind = "ended"        // this server has removed the session
 	ServerPaused       ClientEventKind = "paused"       // the process did not run

@@ -57,6 +57,8 @@ type ConnStats struct {
 
 	// Identities are who the client is: its address, then what it has proved. The slice is frozen; nil: it hasn't sent anything.
 	Identities atomic.Pointer[[]messages.Identity]
+	// LastFailure is the ClientObserver's record of the latest write that has failed.
+	LastFailure atomic.Value
 	// Local is the server's end of the connection, as ip:port. It is nil unless the client has sent a four-letter word.
 	Local atomic.Pointer[string]
 }

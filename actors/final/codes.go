@@ -44,8 +44,8 @@ func (enc *encoder) reject(c *connState, r *messages.Request, code messages.ErrC
 		enc.refuseMulti(c, r, &messages.Completion{Err: code, Rejection: by})
 		return
 	}
-	if code == messages.ErrNoAuth {
-		enc.noteDenial(r, r.Op, requestPath(r), by)
+	if code == messages.ErrNoAuth || r.Op.IsWrite() {
+		enc.noteFailure(r, r.Op, requestPath(r), code, by)
 	}
 	start := enc.begin(c, r, enc.zxid(), code)
 	enc.appendReason(c, by)

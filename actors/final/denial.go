@@ -1,6 +1,7 @@
 package final
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -28,12 +29,19 @@ func (env *environment) noteDenial(r *messages.Request, op messages.OpCode, path
 	env.metrics.Notify(e)
 }
 
-// noteRefusal reports a request if it has failed with ErrNoAuth. For a multi, it reports the first operation that has this result.
-func (env *environment) noteRefusal(r *messages.Request, outcome *messages.Completion) {
-	at := slices.Index(outcome.Results, messages.ErrNoAuth)
-	if at < 0 && outcome.Err != messages.ErrNoAuth {
-		return
+// noteFailure reports an operation that was denied, or that has made a write fail.
+func (env *environment) noteFailure(r *messages.Request, op messages.OpCode, path string, code messages.ErrCode, by *messages.Rejection) {
+	if code == messages.ErrNoAuth {
+		env.noteDenial(r, op, path, by)
+	} else if code != messages.ErrOK {
+		env.metrics.Notify(engine.ClientEvent{Kind: engine.ClientFailed, Conn: r.Conn, Op: op, Paths: []string{path}, Text: code.Error()})
 	}
+}
+
+// noteRefusal reports the operation at which a multi has failed.
+func (env *environment) noteRefusal(r *messages.Request, outcome *messages.Completion) {
+	code := cmp.Or(outcome.Err, cmp.Or(outcome.Results...))
+	at := slices.Index(outcome.Results, code)
 	op, path := r.Op, requestPath(r)
 	if op == messages.OpMulti {
 		d := jute.NewDecoder(r.Body)
@@ -42,5 +50,5 @@ func (env *environment) noteRefusal(r *messages.Request, outcome *messages.Compl
 			path = ops[at].Target().Path
 		}
 	}
-	env.noteDenial(r, op, path, outcome.Rejection)
+	env.noteFailure(r, op, path, code, outcome.Rejection)
 }

@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ const (
 	maxIdentities, maxIdentityBytes = 5, 512
 	// minUnreadMs is how long a socket must stay full before its client counts as not reading. A large reply fills any socket briefly.
 	minUnreadMs = 1000
+	// lastFailureMs is how long before the end of its connection a failed write may have caused that end.
+	lastFailureMs = 10_000
 	// lastLogTimeout limits the wait for other members while this one stops.
 	lastLogTimeout = 200 * time.Millisecond
 )
@@ -59,10 +62,22 @@ func (s *Service) record(o engine.ClientEvent) {
 	rt, j := s.o.Runtime, &s.journal
 	e := incidents.Event{Kind: o.Kind, AtMs: rt.Clock.WallMs(), Member: s.o.Members.Self(), Text: o.Text, Paths: o.Paths, Held: o.Held}
 	e.Address = o.Address
-	if stats := rt.Conns.Stats(o.Conn); stats != nil && o.Kind != engine.SessionEnded {
+	stats := rt.Conns.Stats(o.Conn)
+	if stats != nil && o.Kind != engine.SessionEnded && o.Kind != engine.ClientFailed {
 		o.TimeoutMs = describeConnection(&e, stats)
 	}
 	switch o.Kind {
+	case engine.ClientFailed: // failures are common, so only the last one of a connection is kept
+		if stats != nil && strings.HasPrefix(o.Paths[0], "/") {
+			e.Op = o.Op.String()
+			e.Paths = []string{strings.Clone(o.Paths[0][:min(len(o.Paths[0]), maxLoggedPath)])}
+			stats.LastFailure.Store(e)
+		}
+		return
+	case engine.ClientDisconnected:
+		if failure, ok := cmp.Or(stats, &engine.ConnStats{}).LastFailure.Load().(incidents.Event); ok && e.AtMs-failure.AtMs < lastFailureMs {
+			j.Add(o.Session, 0, failure)
+		}
 	case engine.ServerPaused, engine.ServerLeaderless, engine.ServerStalled:
 		e.SinceMs = e.AtMs - o.ForMs
 		j.AddOutage(e)

@@ -205,5 +205,5 @@ func usersOf(ids []messages.Identity) []string {
 			users = append(users, id.Scheme+":"+auth.ReportedName(id))
 		}
 	}
-	return users
+	return slices.Compact(users)
 }

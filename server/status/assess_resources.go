@@ -77,9 +77,8 @@ func (a *assessment) fsyncs(f *Facts, name string) {
 	}
 	switch {
 	case !tolerance.Working(f.Condition): // it has its own finding
-	case unpaused >= fsyncVerySlow && !f.DiskSlow && f.LastFsyncMs > 0 && float64(f.LastFsyncMs) < fsyncSlow:
-		a.find(SlowFsync, Degraded, f.ID, "the disk of %s has been very slow or stalled: an fsync took %.0f ms, but the latest only %d ms",
-			name, p99, f.LastFsyncMs)
+	case unpaused >= fsyncVerySlow && float64(f.LastFsyncMs) < fsyncSlow && typical*samples-p99 < fsyncVerySlow*(samples-1):
+		a.find(SlowFsync, Degraded, f.ID, "the disk of %s has just stalled: one fsync took %.0f ms, and the latest was fast again", name, p99)
 	case unpaused >= fsyncVerySlow || f.DiskSlow:
 		a.find(SlowFsync, Degraded, f.ID, "the disk of %s is very slow: an fsync takes %.0f ms, and every write that needs this disk "+
 			"waits for one", name, typical)

@@ -193,3 +193,31 @@ func TestWhoAndTraceNameALimit(t *testing.T) {
 		return nil
 	})
 }
+
+// A Kafka broker whose id is taken closes its session after one failed multi.
+func TestWhoNamesTheWriteThatFailedBeforeAClose(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t)
+	ctx := t.Context()
+	if _, err := m.Connect().Create(ctx, "/taken", nil, client.Ephemeral); err != nil {
+		t.Fatal(err)
+	}
+	for want, write := range map[string]func(*client.Client){
+		"setData (" + messages.ErrBadVersion.Error() + "): /taken": func(c *client.Client) { _, _ = c.Set(ctx, "/taken", nil, 7) },
+		"(" + messages.ErrNodeExists.Error() + "): /taken": func(c *client.Client) {
+			_, _ = c.Multi(ctx, client.CheckOp("/", -1), client.CreateOp("/taken", nil, client.Ephemeral), client.SetOp("/", nil, -1))
+		},
+	} {
+		c := m.Connect()
+		id, _ := c.Session()
+		write(c)
+		_, _, _ = c.Get(ctx, "/missing")
+		_ = c.Close()
+		servertest.Await(t, want, func() error {
+			if out, _ := helpOutput(t, "who", id.String(), "--admin", m.AdminAddress()); !strings.Contains(out, want) {
+				return errors.New(out)
+			}
+			return nil
+		})
+	}
+}

@@ -117,6 +117,8 @@ func (s *Story) tell(v *Evidence) {
 			s.Events = append(s.Events, e.described("connection from %s to %s ended (%s): %s", e.Address, server(e.Member), e.Reason, e.Text))
 		case e.Kind == engine.ClientRefused:
 			s.Events = append(s.Events, e.described("could not resume from %s on %s (%s): %s", e.Address, server(e.Member), e.Reason, e.Text))
+		case e.Kind == engine.ClientFailed:
+			s.Events = append(s.Events, e.described("the last write that failed was %s (%s):", e.Op, e.Text))
 		case e.Kind == engine.ClientDenied:
 			s.Events = append(s.Events, e.described("%s was denied, because %s:", e.Op, e.Text))
 		}

@@ -173,7 +173,7 @@ func (env *Env) warnOfStories(s *clients.Stories) {
 		env.warn(fmt.Sprintf("older sessions were dropped to limit memory: %d", s.Forgotten))
 	}
 	if s.More {
-		env.warn("further sessions match: narrow the search, or use -o json")
+		env.warn("further past sessions match: narrow the search, or use -o json")
 	}
 }
 
