@@ -205,7 +205,7 @@ func TestWhoNamesTheWriteThatFailedBeforeAClose(t *testing.T) {
 	for want, write := range map[string]func(*client.Client){
 		"setData (" + messages.ErrBadVersion.Error() + "): /taken": func(c *client.Client) { _, _ = c.Set(ctx, "/taken", nil, 7) },
 		"(" + messages.ErrNodeExists.Error() + "): /taken": func(c *client.Client) {
-			_, _ = c.Multi(ctx, client.CheckOp("/", -1), client.CreateOp("/taken", nil, client.Ephemeral), client.SetOp("/", nil, -1))
+			_, _ = c.Multi(ctx, client.CheckOp("/", -1), client.CreateOp("/taken", nil, client.CreateOptions{}), client.SetOp("/", nil, -1))
 		},
 	} {
 		c := m.Connect()
