@@ -163,7 +163,7 @@ func TestMemberThatOnlyTheCommandReaches(t *testing.T) {
 		r := w.assess(t)
 		r.Reconcile([]View{{Report: r}, {Report: &Report{Asked: reached}}})
 		i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Code == MemberAway })
-		if text := r.Findings[i].Text; strings.Contains(text, "check the network between it and server 2") != (reached == 3) {
+		if text := r.Findings[i].Text; strings.Contains(text, "check the network between it and the other members") != (reached == 3) {
 			t.Errorf("the command has reached server %d: %s", reached, text)
 		}
 	}

@@ -49,7 +49,7 @@ func (r *Report) Reconcile(views []View) {
 func (a *assessment) reviseAbsence(id messages.ServerID) {
 	for i := range a.Findings {
 		if f := &a.Findings[i]; f.Member == id && (f.Code == MemberAway || f.Code == MemberSilent) {
-			f.Text += fmt.Sprintf("; but it responds to this command, so check the network between it and server %d", a.Asked)
+			f.Text += "; but it responds to this command, so check the network between it and the other members"
 		}
 	}
 }
