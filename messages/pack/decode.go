@@ -136,33 +136,10 @@ func (m *message) decode(body []byte) (any, error) {
 	if err := msgpack.Decode(body, msg); err != nil {
 		return nil, err
 	}
-	return msg, fillIn(msg)
+	return msg, eachProposal(msg, fillInProposal)
 }
 
-// fillIn gives proposals the header and body that their encoding says. readHot does so for lists of them.
-func fillIn(msg any) error {
-	switch m := msg.(type) {
-	case *messages.Proposal:
-		return fillInProposal(m)
-	case *messages.Delivery:
-		return fillInDelivery(m)
-	case *messages.Deliveries:
-		for i := range m.Items {
-			if err := fillInDelivery(&m.Items[i]); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func fillInDelivery(d *messages.Delivery) error {
-	if d.Proposal == nil {
-		return nil
-	}
-	return fillInProposal(d.Proposal)
-}
-
+// fillInProposal gives a proposal the header and body that its encoding says.
 func fillInProposal(p *messages.Proposal) (err error) {
 	p.Header, p.Body, err = messages.ViewFrozenTxn(p.Encoded) // which is the message's own
 	return err

@@ -74,7 +74,7 @@ func (m *message) appendBody(dst []byte, msg any) ([]byte, error) {
 	if list := hotList(msg); list != nil {
 		return appendHot(dst, list)
 	}
-	if err := checkProposals(msg); err != nil {
+	if err := eachProposal(msg, checkProposal); err != nil {
 		return dst, err
 	}
 	return msgpack.Append(dst, msg), nil
@@ -89,16 +89,18 @@ func appendTxn(dst []byte, body messages.TxnBody) ([]byte, error) {
 	return append(dst, data...), nil
 }
 
-// checkProposals refuses proposals without encoding here rather than at the receiver. appendHot does so for lists of them.
-func checkProposals(msg any) error {
+// eachProposal calls f for the proposals in a message, until one call fails. Lists of proposals are left to appendHot and readHot.
+func eachProposal(msg any, f func(*messages.Proposal) error) error {
 	switch m := msg.(type) {
 	case *messages.Proposal:
-		return checkProposal(m)
+		return f(m)
 	case *messages.Delivery:
-		return checkDelivery(m)
+		if m.Proposal != nil {
+			return f(m.Proposal)
+		}
 	case *messages.Deliveries:
 		for i := range m.Items {
-			if err := checkDelivery(&m.Items[i]); err != nil {
+			if err := eachProposal(&m.Items[i], f); err != nil {
 				return err
 			}
 		}
@@ -106,13 +108,7 @@ func checkProposals(msg any) error {
 	return nil
 }
 
-func checkDelivery(d *messages.Delivery) error {
-	if d.Proposal == nil {
-		return nil
-	}
-	return checkProposal(d.Proposal)
-}
-
+// checkProposal refuses a proposal without encoding here rather than at the receiver.
 func checkProposal(p *messages.Proposal) error {
 	if len(p.Encoded) == 0 {
 		return fmt.Errorf("%w: proposal %v has no encoding", ErrNotMessage, p.Header.Zxid)
