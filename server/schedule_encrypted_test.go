@@ -59,7 +59,7 @@ func (s *scheduled) stored(dir string) map[string][]byte {
 			file := bucket.Join(dirs[0], name)
 			if info, _ := fsys.Stat(file); info.IsDir {
 				dirs = append(dirs, file)
-			} else if archive.IsBackup(name) || strings.HasPrefix(name, "log.") {
+			} else if encryption.IsBackup(name) || strings.HasPrefix(name, "log.") {
 				files[file], err = disk.ReadSmallFile(fsys, file, 1<<30)
 				disktest.Must(s.T, err)
 			}

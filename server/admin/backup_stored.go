@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
@@ -48,7 +49,7 @@ func (s *storedBackup) explain(err error) error {
 
 // checkBackupName accepts only the names that the catalog can list, so that a caller cannot read anything outside backup.dir.
 func checkBackupName(name string) error {
-	if !archive.IsBackup(name) || strings.ContainsAny(name, "/\\\x00") {
+	if !encryption.IsBackup(name) || strings.ContainsAny(name, "/\\\x00") {
 		return fmt.Errorf("invalid backup name %q: expected a name from troupe backup list, without a directory", name)
 	}
 	return nil

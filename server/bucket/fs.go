@@ -23,11 +23,6 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
-// isBackup reports whether a name is that of a backup, plain or encrypted.
-func isBackup(name string) bool {
-	return strings.HasSuffix(strings.TrimSuffix(name, encryption.Suffix), ".backup")
-}
-
 // IsURL reports whether a location is a URL of any scheme instead of a local path.
 func IsURL(location string) bool { return s3url.Is(location) }
 
@@ -55,7 +50,7 @@ func IsDir(ctx context.Context, url string) (bool, error) {
 	switch k, _ := keyOf(url); {
 	case k.path == "" || strings.HasSuffix(url, "/"):
 		return true, nil
-	case isBackup(url):
+	case encryption.IsBackup(url):
 		return false, nil
 	}
 	names, err := Mount(ctx, disk.OSFS{}, url).ReadDir(url)

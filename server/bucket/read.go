@@ -69,7 +69,7 @@ type object struct {
 // while others read them. They take one request in any case, unless they are cached.
 func (o *object) mayBeReplaced() bool {
 	_, cached := o.m.endpoint.cachedHead(head{o.key.String(), o.listedETag, int(o.size)})
-	return !cached && o.size <= minBlock && !isSegment(o.key) && !isBackup(o.key.path) && !isEncrypted(o.key)
+	return !cached && o.size <= minBlock && !isSegment(o.key) && !encryption.IsBackup(o.key.path) && !isEncrypted(o.key)
 }
 
 // Read implements io.Reader.
@@ -122,7 +122,7 @@ func (o *object) fetch(offset int64, wanted int) error {
 		length = 2 * maxHeadBytes // a scan needs only the headers
 	}
 	tolerated := []error{fs.ErrNotExist}
-	if isBackup(o.key.path) { // like a file without read permission, it must not make the other backups unusable
+	if encryption.IsBackup(o.key.path) { // like a file without read permission, it must not make the other backups unusable
 		tolerated = append(tolerated, fs.ErrPermission)
 	}
 	if isEncrypted(o.key) { // a longer copy of an encrypted segment has other bytes, so its reader must open it again

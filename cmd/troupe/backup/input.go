@@ -51,7 +51,7 @@ func checkNotKeeper(fsys disk.FS, name string) error {
 		return nil
 	}
 	names, _ := fsys.ReadDir(name) // empty unless it is a directory
-	if slices.ContainsFunc(names, archive.IsBackup) {
+	if slices.ContainsFunc(names, encryption.IsBackup) {
 		return nil
 	}
 	if slices.Contains(names, "version-2") && !slices.Contains(names, "troupe") {

@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -83,7 +84,7 @@ func catalogSource(
 	if err := checkLocation(args[0]); err != nil {
 		return nil, err
 	}
-	directory := !archive.IsBackup(args[0])
+	directory := !encryption.IsBackup(args[0])
 	fsys := bucket.MountForReading(ctx, disk.OSFS{}, args[0])
 	if !bucket.IsURL(args[0]) {
 		stat, err := fsys.Stat(args[0])

@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -67,7 +68,7 @@ func (r *restoreRun) selectSource(ctx context.Context, args []string) (err error
 func (r *restoreRun) openFile(ctx context.Context) error {
 	in, err := openInput(ctx, r.cmd, r.keys, r.file)
 	unreachable := errors.Is(err, fs.ErrNotExist) || err != nil && bucket.IsURL(r.file)
-	if unreachable && ctx.Err() == nil && archive.IsBackup(r.file) {
+	if unreachable && ctx.Err() == nil && encryption.IsBackup(r.file) {
 		return r.selectListed(ctx, err)
 	}
 	if err != nil {

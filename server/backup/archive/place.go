@@ -18,9 +18,6 @@ import (
 // Suffix is the file name suffix of backups.
 const Suffix = lineage.Suffix
 
-// IsBackup reports whether a name is that of a backup, plain or encrypted.
-func IsBackup(name string) bool { return lineage.IsBackup(name) }
-
 // Place specifies where to look for an ensemble's past states: in a backup directory, in a server's own data, or in both.
 type Place struct {
 	FS      disk.FS

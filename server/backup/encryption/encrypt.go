@@ -2,6 +2,7 @@ package encryption
 
 import (
 	"io"
+	"strings"
 
 	"filippo.io/age"
 )
@@ -17,6 +18,11 @@ const (
 	chunkBytes = 64 << 10
 	tagBytes   = 16
 )
+
+// IsBackup reports whether a name is that of a backup, plain or encrypted.
+func IsBackup(name string) bool {
+	return strings.HasSuffix(strings.TrimSuffix(name, Suffix), ".backup")
+}
 
 // Name returns the name under which a file is stored.
 func (k *Keys) Name(plain string) string {

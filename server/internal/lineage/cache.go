@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
@@ -18,11 +17,6 @@ import (
 
 // Suffix is the file name extension of backups.
 const Suffix = ".backup"
-
-// IsBackup reports whether a name is that of a backup, plain or encrypted.
-func IsBackup(name string) bool {
-	return strings.HasSuffix(strings.TrimSuffix(name, encryption.Suffix), Suffix)
-}
 
 // Backup is a backup file.
 type Backup struct {
@@ -61,7 +55,7 @@ func (c *Cache) Backups(fsys disk.FS, keys *encryption.Keys, dir string) (files 
 	}
 	known := map[string]cachedBackup{}
 	for _, name := range names {
-		if !IsBackup(name) {
+		if !encryption.IsBackup(name) {
 			continue
 		}
 		file := bucket.Join(dir, name)
