@@ -26,6 +26,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/memberlist"
 	"github.com/troupekeeper/troupe/server/internal/prefer"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // quorumPorts are this member's ports for the other servers.
@@ -160,10 +161,7 @@ func (s *Server) memberHosts() (hosts []string) {
 		}
 	}
 	for _, at := range s.config.Join.Hosts {
-		if host, _, err := net.SplitHostPort(at); err == nil {
-			at = host
-		}
-		hosts = append(hosts, at)
+		hosts = append(hosts, wording.Host(at))
 	}
 	return hosts
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // ID identifies a session. In JSON it is a string such as 0x10000a3f2c40001, because JavaScript rounds large numbers.
@@ -72,7 +73,7 @@ type Client struct {
 // withoutZeroPort removes the port from the address of an in-process connection, which has no real port.
 func withoutZeroPort(address string) string {
 	if strings.HasSuffix(address, ":0") {
-		return host(address)
+		return wording.Host(address)
 	}
 	return address
 }

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // Limits on the number of rows in a response. Omitted rows are still counted.
@@ -115,18 +115,11 @@ func (misuseError) Unwrap() error { return messages.ErrBadArguments }
 
 func misuse(format string, args ...any) error { return misuseError(fmt.Sprintf(format, args...)) }
 
-func host(address string) string {
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		return host
-	}
-	return address
-}
-
 func (q *Query) matches(c *Client) bool {
 	switch {
 	case q.Sessions != nil && !slices.Contains(q.Sessions, c.Session),
 		q.State != "" && q.State != c.State,
-		q.Address != "" && q.Address != host(c.Address),
+		q.Address != "" && q.Address != wording.Host(c.Address),
 		q.User == anonymous && len(c.Users) > 0,
 		q.User != "" && q.User != anonymous && !slices.Contains(c.Users, q.User):
 		return false
@@ -152,13 +145,13 @@ func (q *Query) groupsOf(c *Client) []string {
 	case q.Group == ByUser:
 		return c.Users
 	case q.Group != byTLS:
-		return []string{host(c.Address)}
+		return []string{wording.Host(c.Address)}
 	case c.TLS == nil:
 		return nil
 	case *c.TLS:
 		return []string{"TLS"}
 	}
-	return []string{"no TLS: " + host(c.Address)}
+	return []string{"no TLS: " + wording.Host(c.Address)}
 }
 
 // groups aggregates clients as Query.Group specifies.

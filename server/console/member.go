@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/internal/prefer"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -51,17 +52,10 @@ func ofMember[T any](what string, query func(context.Context, messages.ServerID)
 		}
 		response, err := query(r.Context(), id)
 		if err != nil {
-			return nil, &problem{http.StatusBadGateway, fmt.Errorf("cannot get the %s of %s: %w", what, memberName(id), err)}
+			return nil, &problem{http.StatusBadGateway, fmt.Errorf("cannot get the %s of %s: %w", what, wording.Server(id), err)}
 		}
 		return response, nil
 	}
-}
-
-func memberName(id messages.ServerID) string {
-	if id == 0 {
-		return "the server"
-	}
-	return fmt.Sprintf("server %d", id)
 }
 
 // memberID returns the member that a query parameter names.

@@ -7,6 +7,8 @@ import (
 
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/aymanbagabas/go-udiff/lcs"
+
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // Line is one line of a diff.
@@ -104,11 +106,7 @@ func elided(text string) string {
 }
 
 func shown(line string) string {
-	line = strings.TrimSuffix(line, "\n")
-	if len(line) > maxShown {
-		line = strings.ToValidUTF8(line[:maxShown], "") + "…"
-	}
-	return line
+	return wording.Shorten(strings.TrimSuffix(line, "\n"), maxShown)
 }
 
 // diff collects the lines of a diff, up to the amount that a page can draw.

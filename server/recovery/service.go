@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/recoverystep"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -67,19 +68,6 @@ func New(o Options) *Service {
 	return s
 }
 
-// stateName returns the name of a server state as used in reports.
-func stateName(s messages.ServerState) string {
-	switch s {
-	case messages.Leading:
-		return leader
-	case messages.Following:
-		return follower
-	case messages.Observing:
-		return observer
-	}
-	return Looking
-}
-
 // state returns this server's own state.
 func (s *Service) state() State {
 	own := StateOfRunning(s.o.Members.Self(), &s.o)
@@ -91,7 +79,7 @@ func (s *Service) state() State {
 func StateOfRunning(id messages.ServerID, o *Options) State {
 	now := o.Board.Status()
 	a := State{
-		ID: id, State: stateName(now.State), Leader: now.Leader, Members: now.Members.String(),
+		ID: id, State: wording.State(now.State), Leader: now.Leader, Members: now.Members.String(),
 		Contacts: map[messages.ServerID]Contact{}, Mark: now.Recovery,
 		Syncing: now.State != messages.Looking && now.Phase != zab.PhaseBroadcast,
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
@@ -35,5 +36,5 @@ func (a *assessment) protectLogs(suggested string) (next, warning string) {
 		return suggested, ""
 	}
 	return inspectCommand(ids[0]), fmt.Sprintf("the missing log of %s may hold the only copy of acknowledged writes, so first mount or "+
-		"restore it; if it is permanently lost, troupe recover --dry-run shows how to accept the loss", serverList(ids))
+		"restore it; if it is permanently lost, troupe recover --dry-run shows how to accept the loss", wording.Servers(ids))
 }

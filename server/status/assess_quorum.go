@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/tolerance"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // The two claims of a report need opposite evidence. "Down" requires that no write can commit, so a voter that does not respond to the
@@ -123,7 +124,7 @@ func (a *assessment) leaderSilent() {
 	learners := slices.DeleteFunc(a.ids(), func(id messages.ServerID) bool { return a.answers[id].Facts == nil || !a.inBroadcast(id) })
 	if _, listed := a.members.Member(a.Leader); !listed {
 		a.find(unlistedLeader, Degraded, 0, "the member list of server %d lacks server %d, which is the leader of %s: "+
-			"the members' lists differ, so finish the change of members or undo it", a.Asked, a.Leader, serverList(learners))
+			"the members' lists differ, so finish the change of members or undo it", a.Asked, a.Leader, wording.Servers(learners))
 		return
 	}
 	if learners = slices.DeleteFunc(learners, func(id messages.ServerID) bool { return id == a.Asked }); len(learners) == 0 {
@@ -133,7 +134,7 @@ func (a *assessment) leaderSilent() {
 	}
 	a.find(LeaderSilent, Degraded, a.Leader, "server %d cannot reach the leader, server %d (%s), but that leader is still "+
 		"followed by %s: check the network between the two, unless the leader has just failed", a.Asked, a.Leader,
-		a.answers[a.Leader].Problem, serverList(learners))
+		a.answers[a.Leader].Problem, wording.Servers(learners))
 }
 
 // tolerance adds the findings about the failures that an ensemble with a leader would not survive.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // stages adds the findings about each member's stages, and about differences between the members.
@@ -105,5 +106,5 @@ func servers(list []*Member) string {
 	for i, m := range list {
 		ids[i] = m.ID
 	}
-	return serverList(ids)
+	return wording.Servers(ids)
 }

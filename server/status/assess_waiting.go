@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/internal/tolerance"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // This file names the reason why an ensemble accepts no writes. Callers without a role see these texts, so they contain no paths and no
@@ -93,7 +94,7 @@ func (a *assessment) hindrances() string {
 		if len(by[text]) > 1 {
 			verb = " each have "
 		}
-		parts = append(parts, serverList(by[text])+verb+text)
+		parts = append(parts, wording.Servers(by[text])+verb+text)
 	}
 	return strings.Join(parts, "; ")
 }
@@ -112,7 +113,7 @@ func (a *assessment) noQuorum() {
 		a.advise(NoQuorum, Down, 0, next, "all voters respond, but too few can vote: %s%s", hindered, aside(warning))
 		return
 	}
-	state := fmt.Sprintf("%d of %d voters do not respond (%s)", len(silent), a.Voters, idList(silent))
+	state := fmt.Sprintf("%d of %d voters do not respond (%s)", len(silent), a.Voters, wording.IDs(silent))
 	if hindered != "" {
 		state = hindered + ", and " + state
 	}
@@ -259,7 +260,7 @@ func (a *assessment) differentVoters(responding []*Facts) string {
 		m, err := messages.ParseMembership(f.Membership)
 		if err == nil && len(m.Members) > 0 && a.available(f.ID) && !slices.Equal(m.Voters(), a.rule.Voters()) {
 			return fmt.Sprintf("the membership lists differ: server %d has the voters %s, but server %d has %s", a.Asked,
-				idList(a.rule.Voters()), f.ID, idList(m.Voters()))
+				wording.IDs(a.rule.Voters()), f.ID, wording.IDs(m.Voters()))
 		}
 	}
 	return ""
@@ -338,19 +339,4 @@ func aside(text string) string {
 		return ""
 	}
 	return "; " + text
-}
-
-func idList(ids []messages.ServerID) string {
-	text := make([]string, len(ids))
-	for i, id := range ids {
-		text[i] = fmt.Sprint(id)
-	}
-	return strings.Join(text, ", ")
-}
-
-func serverList(ids []messages.ServerID) string {
-	if len(ids) == 1 {
-		return "server " + idList(ids)
-	}
-	return "servers " + idList(ids)
 }

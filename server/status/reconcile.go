@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // View is the response of one server that an operator has named. The views of several servers are compared, because a member's report
@@ -77,7 +78,7 @@ func (a *assessment) reviseQuorum(views []View, served bool) bool {
 	a.Uncertain, f.Next = a.Uncertain && a.mayBeQuorum(rest), troubleshootingHelp
 	cause := cmp.Or(f.Cause, a.unresolved(), "check the election ports in the firewall and the addresses in the membership")
 	f.Text = fmt.Sprintf("no leader: server %d cannot reach the election port of %s, which this command can reach; %s", a.Asked,
-		serverList(running), cause)
+		wording.Servers(running), cause)
 	return true
 }
 

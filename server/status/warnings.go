@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -89,9 +90,7 @@ func latestWarnings(log []byte) []Warning {
 		if !w.own() {
 			w.Text = config.HideSecrets(w.Text)
 		}
-		if len(w.Text) > maxWarningBytes {
-			w.Text = strings.ToValidUTF8(w.Text[:maxWarningBytes], "") + "…"
-		}
+		w.Text = wording.Shorten(w.Text, maxWarningBytes)
 		list = append(list, w)
 	}
 	return list

@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -148,24 +149,11 @@ type order struct {
 	Zxid Zxid              `json:"zxid"`
 }
 
-// stateName returns the name of a server state as used in reports.
-func stateName(s messages.ServerState) string {
-	switch s {
-	case messages.Leading:
-		return "leader"
-	case messages.Following:
-		return "follower"
-	case messages.Observing:
-		return "observer"
-	}
-	return "looking"
-}
-
 // state returns this server's own state.
 func (s *Service) state() State {
 	now := s.o.Status()
 	a := State{
-		ID: now.ID, Client: s.o.Client(), State: stateName(now.State), Epoch: now.Epoch,
+		ID: now.ID, Client: s.o.Client(), State: wording.State(now.State), Epoch: now.Epoch,
 		Following: FollowingOf(now.Following), Ended: Zxid(s.end(now.Following)),
 		TickMs: s.o.Session.Tick.Milliseconds(), SyncLimit: int64(s.o.SyncLimit),
 		MinSessionMs: s.o.Session.MinTimeout.Milliseconds(), MaxSessionMs: s.o.Session.MaxTimeout.Milliseconds(),

@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // Ensemble is what this server tells of itself as a member; false on a server that runs alone, also if it does so since it has taken over
@@ -71,14 +72,8 @@ func (env *Environment) state() string {
 		return "standalone"
 	case env.readOnly():
 		return "read-only"
-	case s.State == messages.Leading:
-		return "leader"
-	case s.State == messages.Following:
-		return "follower"
-	case s.State == messages.Observing:
-		return "observer"
 	}
-	return s.State.String()
+	return wording.State(s.State)
 }
 
 // State is the server's role in the words of srvr and mntr: leader, follower, observer, standalone, read-only or looking.

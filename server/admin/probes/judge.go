@@ -3,13 +3,13 @@ package probes
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/tolerance"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // Standing is the state of all members at one moment, as seen by the leader.
@@ -90,7 +90,7 @@ func judge(m messages.Membership, leader messages.ServerID, inSync map[messages.
 		case rule.Quorum(stays):
 			pair := v.Unlinked(stays)[0]
 			x.LinksMissing, x.Reason = true, fmt.Sprintf("writes would stop without server %d: the other voters could not elect a leader, "+
-				"because the election link between %s is down", one.ID, servers(pair[:]))
+				"because the election link between %s is down", one.ID, wording.Servers(pair[:]))
 		default:
 			x.Reason = reason(one.ID, v)
 		}
@@ -121,31 +121,19 @@ func reason(id messages.ServerID, v tolerance.Voters) string {
 	if len(left) == 0 {
 		text += "no other voter is in sync"
 	} else {
-		text += fmt.Sprintf("of %d voters, only %s would be in sync, which is not a quorum", len(v.Rule.Voters()), servers(left))
+		text += fmt.Sprintf("of %d voters, only %s would be in sync, which is not a quorum", len(v.Rule.Voters()), wording.Servers(left))
 	}
 	if len(missing) > 0 {
-		text += "; unreachable or lagging: " + servers(missing)
+		text += "; unreachable or lagging: " + wording.Servers(missing)
 	}
 	if len(slow) > 0 {
-		text += "; disk too slow for an election: " + servers(slow)
+		text += "; disk too slow for an election: " + wording.Servers(slow)
 	}
 	if len(unusable) > 0 {
-		text += "; inaccessible or damaged files: " + servers(unusable)
+		text += "; inaccessible or damaged files: " + wording.Servers(unusable)
 	}
 	if len(stalled) > 0 {
-		text += "; stalled disk: " + servers(stalled)
+		text += "; stalled disk: " + wording.Servers(stalled)
 	}
 	return text
-}
-
-// servers formats ids as "server 1" or "servers 1, 2".
-func servers(ids []messages.ServerID) string {
-	text := make([]string, len(ids))
-	for i, id := range ids {
-		text[i] = fmt.Sprint(id)
-	}
-	if len(ids) == 1 {
-		return "server " + text[0]
-	}
-	return "servers " + strings.Join(text, ", ")
 }

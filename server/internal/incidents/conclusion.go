@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 const (
@@ -41,19 +42,21 @@ func (s *Story) conclude(v *Evidence, last *Event) {
 	switch {
 	case outage: // it has also determined when the server noticed the end of the connection
 	case last.Pinging && (open || byClient):
-		s.say("The client had stopped reading its replies, while %s was available. Check its log, or take a thread dump.", server(last.Member))
+		s.say("The client had stopped reading its replies, while %s was available. Check its log, or take a thread dump.",
+			wording.Server(last.Member))
 	case last.Unread && (open || byClient):
-		s.say("Replies were waiting on %s: the client had stopped reading them, or the network to it had failed.", server(last.Member))
+		s.say("Replies were waiting on %s: the client had stopped reading them, or the network to it had failed.", wording.Server(last.Member))
 	case last.Held:
-		s.say("%s was not reading the connection, because the client had too many requests waiting or a limit applied.", server(last.Member))
+		s.say("%s was not reading the connection, because the client had too many requests waiting or a limit applied.",
+			wording.Server(last.Member))
 	case open:
-		s.say("The connection stayed open but silent, while %s was available.", server(last.Member))
+		s.say("The connection stayed open but silent, while %s was available.", wording.Server(last.Member))
 	case byClient:
 		s.say("The connection was closed on the client's side, or broke.")
 	case last.has(messages.EndMoved):
-		s.say("The connection to %s ended because another one requested the session.", server(last.Member))
+		s.say("The connection to %s ended because another one requested the session.", wording.Server(last.Member))
 	default:
-		s.say("The connection to %s ended: %s.", server(last.Member), last.Text)
+		s.say("The connection to %s ended: %s.", wording.Server(last.Member), last.Text)
 	}
 	refused := slices.IndexFunc(s.Evidence.Events, func(e Event) bool {
 		return e.Kind == engine.ClientRefused && !e.has(messages.EndRefused) && e.Host() == last.Host() && // anyone can try a wrong password
@@ -70,7 +73,7 @@ func (s *Story) conclude(v *Evidence, last *Event) {
 	case outage, gaps, refused >= 0, last.Held, last.Pinging, last.Unread:
 	case open && slices.ContainsFunc(v.Reports, func(r Report) bool { return r.Member == last.Member && !r.SeesUnread }):
 		s.say("Look for a pause of the client's process, for a fault near it, or for a client that does not read, which release 0.6 on %s "+
-			"does not record.", server(last.Member))
+			"does not record.", wording.Server(last.Member))
 	case open:
 		s.say("Look for a pause of the client's process, or for a fault of its machine or of the network near it.")
 	case byClient:
@@ -99,7 +102,7 @@ func (s *Story) explainOutages(v *Evidence, last *Event, open bool) bool {
 			}
 			if length >= timeout/10 && shown < maxShownOutages {
 				e := Event{Kind: o.Kind, AtMs: o.SinceMs, Member: o.Member}
-				s.Events = append(s.Events, e.described("%s %s for %s", server(o.Member), outageText(o.Kind, o.Member), span(o.AtMs-o.SinceMs)))
+				s.Events = append(s.Events, e.described("%s %s for %s", wording.Server(o.Member), outageText(o.Kind, o.Member), span(o.AtMs-o.SinceMs)))
 				shown++
 			}
 		}
@@ -107,7 +110,7 @@ func (s *Story) explainOutages(v *Evidence, last *Event, open bool) bool {
 	// Each kind can cause the later ones.
 	for _, kind := range []engine.ClientEventKind{engine.ServerPaused, engine.ServerStalled, engine.ServerLeaderless} {
 		if inTime && (total[kind] >= timeout/2 || (!open && total[kind] >= timeout/3)) {
-			s.say("%s %s for %s, so it could not answer the client.", server(last.Member), outageText(kind, last.Member), span(total[kind]))
+			s.say("%s %s for %s, so it could not answer the client.", wording.Server(last.Member), outageText(kind, last.Member), span(total[kind]))
 			return true
 		}
 	}
@@ -130,11 +133,11 @@ func outageText(kind engine.ClientEventKind, member messages.ServerID) string {
 func (s *Story) reportGaps(v *Evidence, fromMs int64) bool {
 	before := len(s.Conclusion)
 	for _, id := range v.Absent {
-		s.say("%s is down, unreachable or older than 0.6, and the client may have been connected to it.", server(id))
+		s.say("%s is down, unreachable or older than 0.6, and the client may have been connected to it.", wording.Server(id))
 	}
 	for _, r := range v.Reports {
 		if r.StartedMs > fromMs {
-			s.say("%s has restarted, and has forgotten whether the client was connected to it.", server(r.Member))
+			s.say("%s has restarted, and has forgotten whether the client was connected to it.", wording.Server(r.Member))
 		}
 	}
 	return len(s.Conclusion) > before

@@ -1,13 +1,13 @@
 package incidents
 
 import (
-	"net"
 	"slices"
 	"strings"
 	"unsafe"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // These kinds of events appear only in responses.
@@ -60,10 +60,7 @@ func (e *Event) has(reason messages.EndReason) bool { return e.Reason == reason.
 
 // Host returns the address without its port.
 func (e *Event) Host() string {
-	if host, _, err := net.SplitHostPort(e.Address); err == nil {
-		return host
-	}
-	return e.Address
+	return wording.Host(e.Address)
 }
 
 // repeats reports whether e is another occurrence of an earlier event.

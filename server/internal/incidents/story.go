@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // Story is what the members know about one session.
@@ -112,11 +113,13 @@ func (s *Story) tell(v *Evidence) {
 			s.Events = append(s.Events, e)
 		case e.Kind == engine.ClientDisconnected && e.Pinging && (e.has(messages.EndDisconnected) || e.has(messages.EndNetwork)):
 			s.Events = append(s.Events, e.described("connection from %s to %s ended after the client had stopped reading its replies: %s",
-				e.Address, server(e.Member), e.Text))
+				e.Address, wording.Server(e.Member), e.Text))
 		case e.Kind == engine.ClientDisconnected && !e.has(messages.EndClosed) && !e.has(messages.EndSessionEnded):
-			s.Events = append(s.Events, e.described("connection from %s to %s ended (%s): %s", e.Address, server(e.Member), e.Reason, e.Text))
+			s.Events = append(s.Events, e.described("connection from %s to %s ended (%s): %s",
+				e.Address, wording.Server(e.Member), e.Reason, e.Text))
 		case e.Kind == engine.ClientRefused:
-			s.Events = append(s.Events, e.described("could not resume from %s on %s (%s): %s", e.Address, server(e.Member), e.Reason, e.Text))
+			s.Events = append(s.Events, e.described("could not resume from %s on %s (%s): %s",
+				e.Address, wording.Server(e.Member), e.Reason, e.Text))
 		case e.Kind == engine.ClientFailed:
 			s.Events = append(s.Events, e.described("the last write that failed was %s (%s):", e.Op, e.Text))
 		case e.Kind == engine.ClientDenied:
@@ -129,7 +132,7 @@ func (s *Story) tell(v *Evidence) {
 	}
 	if last != nil && last.Op != "" && s.EndedMs != 0 && s.Reason != messages.EndClosed.String() {
 		e := Event{Kind: lastRequest, AtMs: last.SinceMs, Member: last.Member, Op: last.Op}
-		s.Events = slices.Insert(s.Events, 0, e.described("last request (%s), on %s", e.Op, server(e.Member)))
+		s.Events = slices.Insert(s.Events, 0, e.described("last request (%s), on %s", e.Op, wording.Server(e.Member)))
 	}
 	s.conclude(v, last)
 	slices.SortStableFunc(s.Events, func(a, b Event) int { return cmp.Compare(a.AtMs, b.AtMs) })
@@ -173,13 +176,6 @@ func (s *Story) resolve() {
 	default:
 		s.Outcome = "expired or was ended by an operator"
 	}
-}
-
-func server(id messages.ServerID) string {
-	if id == 0 {
-		return "the server"
-	}
-	return fmt.Sprint("server ", id)
 }
 
 func span(ms int64) string { return fmt.Sprintf("%.1f s", float64(ms)/1000) }

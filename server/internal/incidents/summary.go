@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // RefusalID returns the id under which a Journal counts the equal refusals of a client that has no session. Real ids are higher.
@@ -39,7 +40,7 @@ func (s *Story) shortenRefusal() {
 	s.Refused = true
 	s.Address = e.Address
 	s.Conclusion = []string{}
-	s.Events = []Event{e.described("was refused by %s (%s): %s", server(e.Member), e.Reason, e.Text)}
+	s.Events = []Event{e.described("was refused by %s (%s): %s", wording.Server(e.Member), e.Reason, e.Text)}
 }
 
 // Summarize sorts stories, the newest first, and merges those in which one client repeats the same attempt. It drops those without events.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/trace"
 )
@@ -130,10 +131,10 @@ func (c *collector) take(s *source, r result) bool {
 	}
 	if s.missing {
 		s.missing = false
-		c.notify(trace.Resumed, s.id, 0, fmt.Sprintf("%s is traced again", serverName(s.id)))
+		c.notify(trace.Resumed, s.id, 0, fmt.Sprintf("%s is traced again", wording.Server(s.id)))
 	}
 	if r.Dropped > 0 {
-		text := fmt.Sprintf("%s dropped %s from the trace: use a narrower filter", serverName(s.id), messages.Plural(r.Dropped, "request"))
+		text := fmt.Sprintf("%s dropped %s from the trace: use a narrower filter", wording.Server(s.id), messages.Plural(r.Dropped, "request"))
 		c.notify(trace.Dropped, s.id, r.Dropped, text)
 	}
 	c.overdue = append(c.overdue, r.Waiting...)
@@ -151,7 +152,7 @@ func (c *collector) take(s *source, r result) bool {
 func (c *collector) miss(s *source, err error) {
 	if !s.missing {
 		s.missing = true
-		c.notify(trace.Missing, s.id, 0, fmt.Sprintf("%s cannot be traced: %s", serverName(s.id), problem(err)))
+		c.notify(trace.Missing, s.id, 0, fmt.Sprintf("%s cannot be traced: %s", wording.Server(s.id), problem(err)))
 	}
 }
 
@@ -172,12 +173,12 @@ func (c *collector) withSteps(r *awaited, i int, harvests map[messages.ServerID]
 		case id != e.Member && r.Key.Ticket == 0 && r.Key.Zxid == 0:
 			continue
 		case i >= len(h.Steps):
-			gaps = append(gaps, fmt.Sprintf("the steps of %s are missing", serverName(id)))
+			gaps = append(gaps, fmt.Sprintf("the steps of %s are missing", wording.Server(id)))
 			continue
 		case h.KeptUs != 0 && h.KeptUs < began.Sub(r.after).Microseconds():
-			gaps = append(gaps, fmt.Sprintf("%s may have overwritten the first steps", serverName(id)))
+			gaps = append(gaps, fmt.Sprintf("%s may have overwritten the first steps", wording.Server(id)))
 		case awaitsFsync(h.Steps[i]):
-			gaps = append(gaps, fmt.Sprintf("%s had not finished its fsync when the steps were read", serverName(id)))
+			gaps = append(gaps, fmt.Sprintf("%s had not finished its fsync when the steps were read", wording.Server(id)))
 		}
 		steps[id] = h.Steps[i]
 	}
@@ -189,11 +190,4 @@ func (c *collector) withSteps(r *awaited, i int, harvests map[messages.ServerID]
 func awaitsFsync(steps []step) bool {
 	proposed := func(s step) bool { return s.Message == "Propose" || s.Message == "Proposals" }
 	return slices.ContainsFunc(steps, proposed) && !slices.ContainsFunc(steps, func(s step) bool { return s.Message == "fsync" })
-}
-
-func serverName(id messages.ServerID) string {
-	if id == 0 {
-		return "the server"
-	}
-	return fmt.Sprintf("server %d", id)
 }

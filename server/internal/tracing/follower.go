@@ -2,7 +2,6 @@ package tracing
 
 import (
 	"encoding/binary"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/trace"
 )
 
@@ -178,10 +178,7 @@ func (f *follower) refresh() {
 		return
 	}
 	f.all, f.identities, f.session = all, identities, session
-	f.client = trace.Event{Type: trace.Request, Member: f.recorder.self, Session: session.String(), Address: f.stats.Remote}
-	if host, _, err := net.SplitHostPort(f.stats.Remote); err == nil {
-		f.client.Address = host
-	}
+	f.client = trace.Event{Type: trace.Request, Member: f.recorder.self, Session: session.String(), Address: wording.Host(f.stats.Remote)}
 	if identities != nil {
 		for _, id := range *identities {
 			if id.Scheme != messages.SchemeIP {
@@ -252,8 +249,5 @@ func (f *follower) record(p *pending, code messages.ErrCode, zxid messages.Zxid,
 
 // shorten returns a copy of text that has at most maxTextBytes and an ellipsis.
 func shorten(text string) string {
-	if len(text) > maxTextBytes {
-		return strings.ToValidUTF8(text[:maxTextBytes], "") + "…"
-	}
-	return strings.Clone(text)
+	return strings.Clone(wording.Shorten(text, maxTextBytes))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 	"github.com/troupekeeper/troupe/server/trace"
 )
 
@@ -44,15 +45,15 @@ func (f *follower) offerPending(s *subscription, afterUs, uptoUs, nowUs int64) {
 		case !s.filter.MatchesClient(&f.client):
 			return
 		case f.stats.Outstanding.Load() == 0 && f.stats.Limited.Load():
-			view.client.Where = "held by a client limit on " + serverName(f.recorder.self)
+			view.client.Where = "held by a client limit on " + wording.Server(f.recorder.self)
 		case f.stats.Outstanding.Load() == 0:
-			view.client.Where = "queued in its connection on " + serverName(f.recorder.self)
+			view.client.Where = "queued in its connection on " + wording.Server(f.recorder.self)
 		case i > f.next:
 			view.client.Where = "behind an earlier request of its session"
 		case p.op.IsWrite():
 			view.client.Where = waitsForCommit
 		default:
-			view.client.Where = "in the pipeline of " + serverName(f.recorder.self)
+			view.client.Where = "in the pipeline of " + wording.Server(f.recorder.self)
 		}
 		view.finish(&f.pending[i], messages.ErrOK, 0, nowUs)
 	}
@@ -89,10 +90,10 @@ func (c *collector) locate(overdue []record, harvests map[messages.ServerID]harv
 		e.Result = ""
 		for _, id := range slices.Sorted(maps.Keys(harvests)) {
 			if h := harvests[id]; i < len(h.Stages) && h.Stages[i] != "" {
-				e.Where = fmt.Sprintf("in stage %s on %s", h.Stages[i], serverName(id))
+				e.Where = fmt.Sprintf("in stage %s on %s", h.Stages[i], wording.Server(id))
 				break
 			} else if h.DiskWait >= overdueAge/2 && overdue[i].Event.Where == waitsForCommit {
-				e.Where += fmt.Sprintf("; the disk of %s has not responded for %.1f s", serverName(id), h.DiskWait.Seconds())
+				e.Where += fmt.Sprintf("; the disk of %s has not responded for %.1f s", wording.Server(id), h.DiskWait.Seconds())
 			}
 		}
 		c.events = append(c.events, e)

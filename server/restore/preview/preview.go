@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 const (
@@ -130,8 +131,5 @@ func typeText(o messages.Owner) string {
 }
 
 func shorten(text string) string {
-	if len(text) <= maxText {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxText], "") + "…"
+	return wording.Shorten(text, maxText)
 }
