@@ -41,12 +41,12 @@ func (s *sorter) flushAsIs() error {
 }
 
 func (s *sorter) flush() error {
-	slices.SortFunc(s.nodes, func(a, b *Node) int { return comparePaths(a.Path, b.Path) })
+	slices.SortFunc(s.nodes, func(a, b *Node) int { return ComparePaths(a.Path, b.Path) })
 	return s.flushAsIs()
 }
 
-// comparePaths orders a node before its descendants, and those before the node's next sibling.
-func comparePaths(a, b string) int {
+// ComparePaths orders a node before its descendants, and those before the node's next sibling.
+func ComparePaths(a, b string) int {
 	for i := range min(len(a), len(b)) {
 		switch {
 		case a[i] == b[i]:

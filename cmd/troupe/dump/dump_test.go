@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -221,19 +219,6 @@ func TestPathsThatGoInACircle(t *testing.T) {
 		t.Errorf("%q", p)
 	}
 	x.sumUp()
-}
-
-// TestComparePaths checks the order against the lists of the paths' components.
-func TestComparePaths(t *testing.T) {
-	genPath := rapid.SliceOfN(rapid.StringMatching(`[a!/-]{0,3}`), 0, 4)
-	rapid.Check(t, func(t *rapid.T) {
-		a := path.Clean("/" + strings.Join(genPath.Draw(t, "a"), "/"))
-		b := path.Clean("/" + strings.Join(genPath.Draw(t, "b"), "/"))
-		parts := func(p string) []string { return strings.Split(strings.Trim(p, "/"), "/") }
-		if got, want := comparePaths(a, b), slices.Compare(parts(a), parts(b)); got != want {
-			t.Fatalf("%q and %q: %d, want %d", a, b, got, want)
-		}
-	})
 }
 
 func TestParse(t *testing.T) {

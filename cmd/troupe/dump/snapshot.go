@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/subtree"
 )
 
 // SnapshotOptions says what of a snapshot is dumped and how.
@@ -120,7 +121,7 @@ func (d *snapshotDump) run(ctx context.Context) error {
 	if err := d.pass(ctx, d.show); err != nil {
 		return err
 	}
-	slices.SortFunc(d.sorted, func(a, b *shownNode) int { return comparePaths(a.path, b.path) })
+	slices.SortFunc(d.sorted, func(a, b *shownNode) int { return subtree.ComparePaths(a.path, b.path) })
 	for i, n := range d.sorted {
 		if i%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()

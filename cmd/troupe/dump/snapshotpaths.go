@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/subtree"
 )
 
 // pathIndex knows of each node of a snapshot its name and its parent, so that a record, which tells no more, can be given
@@ -102,23 +103,6 @@ func (x *pathIndex) sumUp() {
 	}
 }
 
-// comparePaths puts a node in front of those below it, and these in front of its next sibling.
-func comparePaths(a, b string) int {
-	for i := 0; i < len(a) && i < len(b); i++ {
-		if a[i] == b[i] {
-			continue
-		}
-		if a[i] == '/' || b[i] == '/' {
-			if a[i] == '/' {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Compare(a[i], b[i])
-	}
-	return cmp.Compare(len(a), len(b))
-}
-
 // topList keeps the largest few of many.
 type topList struct {
 	entries []topEntry
@@ -139,7 +123,7 @@ func (l *topList) add(value int64, path func() string) {
 	}
 	e := topEntry{path(), value}
 	at, _ := slices.BinarySearchFunc(l.entries, e, func(a, b topEntry) int {
-		return cmp.Or(cmp.Compare(b.value, a.value), comparePaths(a.path, b.path))
+		return cmp.Or(cmp.Compare(b.value, a.value), subtree.ComparePaths(a.path, b.path))
 	})
 	l.entries = slices.Insert(l.entries, at, e)
 	l.entries = l.entries[:min(len(l.entries), topLength)]
