@@ -125,6 +125,25 @@ func TestRequestsAreReadWhileRepliesAreNot(t *testing.T) {
 		}
 		other.askMany(20, messages.OpSetData, setRequest("/n", content(1, size), -1))
 		other.wantAllReplies()
+
+		// A second copy gets at least half of the budget.
+		other.peer.Window = 0
+		other.askMany(100, messages.OpGetData, getRequest("/n", false))
+		p.settle()
+		before = p.rt.Metrics.BytesReceived.Load()
+		for range 18 {
+			other.ask(messages.OpSetData, setRequest("/n", content(1, size), -1))
+			p.settle()
+		}
+		if got := p.rt.Metrics.BytesReceived.Load() - before; got < 18*size {
+			t.Errorf("beside %d unread writes, the server has read only %d bytes of another client", writes, got)
+		}
+		other.peer.Open(1 << 40)
+		other.wantAllReplies()
+		if log.Len() > 0 {
+			t.Errorf("a client that has only just stopped reading is reported: %s", &log)
+		}
+		p.pass(2 * time.Second)
 		c.peer.Open(1 << 40)
 		c.wantAllReplies()
 		if strings.Count(log.String(), "request queue full") != warnings {

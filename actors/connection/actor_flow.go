@@ -80,11 +80,16 @@ func (a *connActor) backedUp() bool {
 }
 
 // requestsFull reports whether the connection's unanswered requests use too much memory to read more. The queues of others never
-// stop a connection that has few requests.
+// stop a connection that has few requests. A client that may be blocked in a send gets half of what the others leave of twice the budget,
+// so one that never reads cannot take all of it.
 func (a *connActor) requestsFull() bool {
 	budget, unanswered := a.core.opts.RequestBudget, a.core.outstanding+int64(a.core.queued())
+	excess := a.budgets.queued.Load() - budget
+	if a.socket.stuck() {
+		excess -= budget - a.share.queued
+	}
 	return (a.share.requests > 0 && a.budgets.requests.Load() > budget) ||
-		(a.share.queued >= minQueueBytes && unanswered > fewRequests && a.budgets.queued.Load() > budget)
+		(a.share.queued >= minQueueBytes && unanswered > fewRequests && excess > 0)
 }
 
 // isQuiet reports whether the connection contributes to no budget and has no reason to stop reading.
@@ -114,10 +119,10 @@ func (a *connActor) flow(ctx actor.Context) {
 		c.overtaken = 0
 	} else if a.socket.stuck() { // the client may be blocked in a send, and read no reply until that ends
 		listens = true
-		if p.full && !a.reportedFull && a.share.queued >= minQueueBytes {
+		if p.full && !a.reportedFull && a.share.queued >= minQueueBytes && a.rt.Clock.WallMs()-a.stats.FullSince.Load() >= blockedMs {
 			a.reportedFull = true
-			a.notice(warning("request queue full: waiting requests have reached " + messages.FormatSize(c.opts.RequestBudget) +
-				" while replies are unread; a client that does not read while it writes, such as Kazoo, times out: send smaller batches"))
+			a.notice(warning("request queue full while replies are unread; a client that does not read while it writes, such as Kazoo, " +
+				"times out: send smaller batches, and look for other clients with unread replies in troupe top"))
 		}
 	}
 	p.listening = listens && c.overtaken < maxOvertaken

@@ -26,6 +26,8 @@ const (
 	scarceReplyRoom = 64 << 10
 	// minQueueBytes is the memory that a connection's queue may use even if all queues together exceed their budget.
 	minQueueBytes = 1 << 20
+	// blockedMs is how long a client with a full queue must take no output before the log reports it.
+	blockedMs = 1000
 	// maxOvertaken is how many pings and logins a connection reads while its output is backed up. No other limit applies to their replies.
 	maxOvertaken = 50_000
 )
