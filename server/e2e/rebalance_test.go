@@ -15,10 +15,10 @@ import (
 )
 
 // startMove requests one move. The channel receives the response, which follows the client's reconnect.
-func startMove(t *testing.T, m *servertest.Member) <-chan string {
+func startMove(t *testing.T, m *servertest.Member, parameters ...string) <-chan string {
 	done := make(chan string, 1)
 	go func() {
-		r, err := http.Post("http://"+m.AdminAddress()+"/rebalance?count=1", "", nil)
+		r, err := http.Post("http://"+m.AdminAddress()+"/rebalance?count=1"+strings.Join(parameters, ""), "", nil)
 		if err != nil {
 			t.Error(err)
 			return
@@ -194,4 +194,20 @@ func TestRebalanceReportsAnExpiredSession(t *testing.T) {
 	if r, _ := dialWire(t, m.Address()).handshake(time.Minute, frozen.Session, frozen.Password); r.Session != 0 {
 		t.Error("the session has outlived the step")
 	}
+}
+
+// Another process of the same application can connect at any time.
+func TestRebalanceWaitsForAnOwnerDespiteANewSession(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("minSessionTimeout=6000")})
+	m := e.Follower()
+	owner, session := openWire(t, m, 6*time.Second)
+	owner.createAll(1, int32(client.Ephemeral), func(int) string { return "/first" })
+	second, _ := openWire(t, m, time.Minute)
+	second.createAll(1, int32(client.Ephemeral), func(int) string { return "/second" })
+	done := startMove(t, m, "&ephemerals=true")
+	owner.mustEnd("the move")
+	openWire(t, e.Leader(), 6*time.Second)
+	mustContain(t, servertest.Receive(t, "the response", done), `"moved":0`, `"missing":["`+session.Session.String())
 }

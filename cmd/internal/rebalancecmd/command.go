@@ -50,6 +50,8 @@ type result struct {
 	Moved    int            `json:"moved"`
 	Returned int            `json:"returned"`
 	Missing  []string       `json:"missing,omitempty"`
+
+	Unmatched []string `json:"unmatched,omitempty"`
 }
 
 var skipReasons = map[string]string{
@@ -84,8 +86,9 @@ func New() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if len(*omit) > 0 && r.Skipped["user"] == 0 {
-			fmt.Fprintln(c.ErrOrStderr(), "warning: --skip-user matches no connected client")
+		if len(r.Unmatched) > 0 { // a mistyped name would not protect its clients
+			return fmt.Errorf("--skip-user %q matches no client of an upgraded member: give one name per flag, as troupe top shows it",
+				r.Unmatched[0])
 		}
 		if !*dry && !r.Even && r.Moves > 0 {
 			question := fmt.Sprintf("The members have %s clients. Disconnect about %d of them briefly?", r.spread(), r.Moves)

@@ -36,11 +36,13 @@ func TestRebalanceSelectsUsers(t *testing.T) {
 		a.Members[0].Connect(func(o *client.Options) { o.Auth = []client.Auth{{Scheme: "digest", Auth: []byte(user + ":secret")}} })
 	}
 	for _, flags := range []string{
-		"--skip-user flink", "--skip-user digest:flink --skip-user other", "--only-user web",
+		"--skip-user flink", "--skip-user digest:flink", "--only-user web",
 		"--only-user web --only-user flink --skip-user flink",
 	} {
 		a.awaitOutput("rebalance --dry-run "+flags, "skipped 5 clients because of", "would move 1 client")
 	}
-	a.awaitOutput("rebalance --dry-run --skip-user sasl:flink", "matches no connected client", "would move 4 clients")
+	for _, mistake := range []string{"sasl:flink", "flink,web", "flnk"} {
+		a.fails("rebalance --yes --skip-user web --skip-user "+mistake, mistake+`" matches no client`)
+	}
 	a.fails("rebalance --yes --skip-user flink", "moved 0 clients; 1 returned to a full member")
 }

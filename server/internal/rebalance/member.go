@@ -27,6 +27,7 @@ type conn struct {
 	Timeout time.Duration
 	Skip    string   // the reason why it must not be closed, or ""
 	Names   []string // the client's address and logins, as scheme:name; nil if the member runs release 0.6
+	Owner   bool     // its session owns ephemeral nodes
 	returns int      // recent returns to a full member; only the leader knows them
 }
 
@@ -70,7 +71,11 @@ func (s *service) execute(_ context.Context, o order) (r report, err error) {
 				c.Names = append(c.Names, id.Scheme+":"+auth.ReportedName(id))
 			}
 		}
-		v.Tree.Read(func(t *tree.Tree) { c.Skip = skipReason(t, c, e.Stats, o.Ephemerals) })
+		v.Tree.Read(func(t *tree.Tree) {
+			ephemerals, _ := t.EphemeralUse(c.Session)
+			c.Owner = ephemerals > 0
+			c.Skip = skipReason(t, c, e.Stats, o.Ephemerals)
+		})
 		if o.Close && c.is(old) && c.Skip == "" {
 			rt.SendToConn(c.ID, &messages.CloseConn{Conn: c.ID, Why: messages.EndRebalanced, Reason: "an operator ran troupe rebalance"})
 		}
@@ -96,7 +101,6 @@ func (o options) omits(c conn) bool {
 
 func skipReason(t *tree.Tree, c conn, stats *engine.ConnStats, moveOwners bool) string {
 	_, global := t.Session(c.Session)
-	ephemerals, _ := t.EphemeralUse(c.Session)
 	switch {
 	case stats.ClickHouse.Load(): // it never resumes a session
 		return "clickhouse"
@@ -104,7 +108,7 @@ func skipReason(t *tree.Tree, c conn, stats *engine.ConnStats, moveOwners bool) 
 		return "local_session"
 	case c.Timeout < minTimeout:
 		return "short_timeout"
-	case ephemerals > 0 && !moveOwners:
+	case c.Owner && !moveOwners:
 		return "ephemerals"
 	}
 	return ""

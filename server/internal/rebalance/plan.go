@@ -19,6 +19,8 @@ type plan struct {
 	Even    bool           `json:"even"`
 	Moves   int            `json:"moves"`
 	Skipped map[string]int `json:"skipped"` // by conn.Skip
+	// Unmatched lists the users to skip that no client is known to have.
+	Unmatched []string `json:"unmatched,omitempty"`
 
 	// These fields are the results of a POST. The others describe the state before it.
 	Moved    int      `json:"moved"`             // clients that have reconnected to a member that needs them

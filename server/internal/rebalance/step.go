@@ -55,6 +55,9 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 	}
 	conns, loads, err := s.send(order{options: o})
 	p := &plan{Members: loads, Skipped: map[string]int{}}
+	p.Unmatched = slices.DeleteFunc(slices.Clone(o.Omit), func(user string) bool {
+		return slices.ContainsFunc(conns, func(c conn) bool { return c.hasUser([]string{user}) })
+	})
 	known := map[messages.SessionID]bool{}
 	for _, c := range conns {
 		known[c.Session] = true
@@ -91,23 +94,22 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 }
 
 // await keeps sessions alive until their clients have reconnected, and records the results. It takes at least a second, which limits the
-// pace. Some clients never resume a session, so a new one with the same address, logins and timeout counts as a reconnect.
+// pace. Some clients never resume a session, so a new one with the same address, logins and timeout counts as a reconnect. That guess may
+// be wrong, so it never applies to an owner of ephemeral nodes, and the old session is still kept alive.
 func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, known map[messages.SessionID]bool) {
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(s.running, maxWait)
 	defer cancel()
 	for len(pending) > 0 && ctx.Err() == nil {
-		if v := s.env.View(); v != nil && v.Role == stage.RoleLeader {
-			for _, c := range pending {
-				s.env.Runtime.System.Root.Send(v.Sessions, session.Postpone{Session: c.Session})
-			}
+		for _, c := range pending {
+			s.postpone(c.Session, 0)
 		}
 		time.Sleep(time.Second)
 		conns, _, _ := s.send(order{}) // the clients of a member that fails remain pending
 		pending = slices.DeleteFunc(pending, func(old conn) bool {
 			i := slices.IndexFunc(conns, func(c conn) bool { return c.Session == old.Session })
 			returns := maxReturns
-			if i < 0 && old.Names != nil {
+			if i < 0 && old.Names != nil && !old.Owner {
 				i = slices.IndexFunc(conns, func(c conn) bool {
 					return !known[c.Session] && c.Timeout == old.Timeout && slices.Equal(c.Names, old.Names)
 				})
@@ -116,7 +118,7 @@ func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, 
 			switch {
 			case i < 0 || old.is(conns[i]):
 				closed := s.isClosed(old)
-				if closed && time.Since(start) > min(old.Timeout, maxWait/2) { // it has expired
+				if closed && time.Since(start) > min(3*old.Timeout, maxWait/2) { // it has outlasted its postponement, so it has expired
 					p.Missing = append(p.Missing, old.Session.String())
 				}
 				return closed
@@ -128,12 +130,25 @@ func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, 
 				s.returned.Store(id, returns)
 				s.env.Runtime.Clock.After(retryInterval, func() { s.returned.Delete(id) })
 			}
+			if conns[i].Session != old.Session {
+				s.postpone(old.Session, maxWait-time.Since(start))
+			}
 			known[conns[i].Session] = true
 			return true
 		})
 	}
 	for _, c := range pending {
 		p.Missing = append(p.Missing, c.Session.String())
+	}
+}
+
+// postpone postpones the expiry of a session now, and then every second for a duration.
+func (s *service) postpone(id messages.SessionID, d time.Duration) {
+	if v := s.env.View(); v != nil && v.Role == stage.RoleLeader {
+		s.env.Runtime.System.Root.Send(v.Sessions, session.Postpone{Session: id})
+	}
+	if d > 0 && s.running.Err() == nil {
+		s.env.Runtime.Clock.After(time.Second, func() { s.postpone(id, d-time.Second) })
 	}
 }
 
