@@ -16,6 +16,7 @@ var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d
 // previous limit. The other results are the numbers of the first invalid line and of the first with a likely thousands separator, or 0.
 func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit, invalid, grouped int) {
 	limits = map[string]Limit{}
+	var mistakes strings.Builder
 	for n, line := range properties.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
@@ -37,10 +38,11 @@ func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit
 			continue
 		}
 		invalid = cmp.Or(invalid, n+1)
-		for _, end := range []int{at, strings.LastIndexByte(line, ':'), strings.IndexAny(line+" ", "= \t")} { // the "=" may be the mistake
-			name := strings.TrimSpace(line[:max(end, 0)])
-			_, set := limits[name]
-			if l, had := previous[name]; had && !set {
+		mistakes.WriteString(line + "\n")
+	}
+	for name, l := range previous { // any punctuation may be the mistake, so the name may be anywhere in a line
+		if _, set := limits[name]; !set && invalid > 0 {
+			if found, _ := regexp.MatchString(`(^|\W)`+regexp.QuoteMeta(name)+`\W`, mistakes.String()); found {
 				limits[name] = l
 			}
 		}

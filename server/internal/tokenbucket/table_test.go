@@ -19,7 +19,7 @@ func TestInvalidLineKeepsThePreviousLimitOfItsName(t *testing.T) {
 		previous := map[string]Limit{name: {1, 1}, "changed": {1, 1}, "removed": {1, 1}}
 		mistakes := []string{"=20/s", " = -1", "=", "=NaN", "=1,000,000", "=1e10", "=5 # five"}
 		if name[len(name)-1] != '=' {
-			mistakes = append(mistakes, "", " 20", ": 20", ":20", "=x=y")
+			mistakes = append(mistakes, "", " 20", ": 20", ":20", "=x=y", ";5", ",5", "-5", `": 5`)
 		}
 		for _, mistake := range mistakes {
 			limits, invalid, _ := ParseTable("changed=2\n"+name+mistake+"\nchanged=x\nnew=3", previous)
