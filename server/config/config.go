@@ -298,6 +298,9 @@ func (l *loader) apply() {
 		if char := invisible.FindString(decoded(entry.value)); char != "" && l.isPath(name) {
 			l.warn(entry.origin, entry.key, fmt.Sprintf("the invisible character %+q is a part of the path; remove it", char)+moveFirst)
 		}
+		if groupedByPoint.MatchString(shownValue(entry.key, entry.value)) && !l.isPath(name) {
+			l.warn(entry.origin, entry.key, "the point is a decimal point; if it is meant to separate thousands, remove it")
+		}
 		if key.family {
 			continue // Lines such as server.N are read as a whole afterwards.
 		}

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -144,3 +145,6 @@ func (k *keyRow) raised(written string, n int64) (value, remark string) {
 	}
 	return k.low.as, fmt.Sprintf("%s is treated as %s, as in ZooKeeper", written, k.low.as)
 }
+
+// groupedByPoint matches numbers such as 2.048MB, which people in many countries read as 2048MB.
+var groupedByPoint = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3} ?[a-zA-Z]*$`)

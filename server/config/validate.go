@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/fips140"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -199,6 +200,9 @@ func (l *loader) validate() {
 	c := l.cfg
 	if c.Data.Dir == "" {
 		l.fail("dataDir", "must be set: the directory for snapshots and the transaction log")
+	}
+	if fips140.Enforced() && (c.SASL.StoredUsers || c.SASL.InitialUsers != "") {
+		l.warn(sourcePlace{kind: originDefault, name: "GODEBUG"}, "users.stored", "stored users need MD5, which FIPS 140-only mode forbids")
 	}
 	if c.Session.MinTimeout > c.Session.MaxTimeout {
 		l.fail("minSessionTimeout", fmt.Sprintf("the minimum session timeout (%d ms) is greater than the maximum (%d ms)",

@@ -98,6 +98,7 @@ func TestCommands(t *testing.T) {
 	if r := cmdtest.Self(t, initialize...).Env("GODEBUG=fips140=off").Run(); r.Code != 0 {
 		t.Fatal(r)
 	}
+	run(false, "serve", "--check", "--data-dir", t.TempDir(), "--set", "users.stored=true")
 	run(true, "init", "--encrypt-backups", "--out", dir)
 	run(false, "cert", "client", "app", "--dir", dir)
 	_, err := os.Stat(filepath.Join(dir, "admin", "clients", "app", "client.pem"))
