@@ -27,7 +27,7 @@ func (a *Server) routes() []feature.Route {
 		{Pattern: "GET /recovery", Need: access.Viewer, Handler: a.env.Recovery.Look(a.writeJSON)},
 		{Pattern: "POST /recovery", Need: access.Admin, SameOrigin: true, Handler: a.env.Recovery.Act(a.writeJSON, a.auditAs("recover")),
 			Parameters: []string{"agreed", "accept_loss"}},
-		{Pattern: "/", Need: access.Viewer, Handler: http.NotFound},
+		{Pattern: "/", Need: access.Viewer, Handler: notFound},
 	}, a.dataRoutes(), a.commandRoutes(), a.optionalRoutes(), a.probeRoutes(), a.clientRoutes(), feature.RoutesOf(&a.env.Features))
 }
 
@@ -165,4 +165,12 @@ func (a *Server) membersRoute(w http.ResponseWriter, _ *http.Request) {
 		}
 	}
 	a.writeJSON(w, http.StatusOK, m)
+}
+
+// notFound answers an unknown path. It reveals a proxy that the response would not show, so that a command keeps a mistyped prefix.
+func notFound(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("X-Forwarded-For") != "" || r.Header.Get("Forwarded") != "" {
+		w.Header().Set("Via", "1.1 proxy")
+	}
+	http.NotFound(w, r)
 }
