@@ -19,10 +19,13 @@ const maxPublishedIPs = 64
 
 // machineIPs returns the addresses of this machine that a shared name could list.
 func machineIPs() (ips []string) {
-	addresses, _ := net.InterfaceAddrs() // without them, only names attribute silent addresses
-	for _, a := range addresses {
-		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && len(ips) < maxPublishedIPs {
-			ips = append(ips, n.IP.String())
+	interfaces, _ := net.Interfaces() // without them, only names attribute silent addresses
+	for _, i := range interfaces {
+		addresses, _ := i.Addrs()
+		for _, a := range addresses { // an interface that is down, such as kube-ipvs0, can have the addresses of other machines
+			if n, ok := a.(*net.IPNet); ok && i.Flags&net.FlagUp != 0 && n.IP.IsGlobalUnicast() && len(ips) < maxPublishedIPs {
+				ips = append(ips, n.IP.String())
+			}
 		}
 	}
 	return ips
