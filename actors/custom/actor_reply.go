@@ -1,6 +1,8 @@
 package custom
 
 import (
+	"maps"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
@@ -159,19 +161,9 @@ func (p *replyPlace) forward(ctx actor.Context, msg any) {
 // check forgets connections that have closed.
 func (p *replyPlace) check() {
 	p.gate.check()
-	for conn := range p.cut { // each entry is independent, so map order does not matter
-		if p.a.env.Conns.PID(conn) == nil {
-			delete(p.cut, conn)
-		}
-	}
-	for conn := range p.changes { // an earlier stage has dropped the output
-		if p.a.env.Conns.PID(conn) == nil {
-			delete(p.changes, conn)
-		}
-	}
-	for session, conn := range p.conns {
-		if p.a.env.Conns.PID(conn) == nil {
-			delete(p.conns, session)
-		}
-	}
+	closed := func(conn messages.ConnID) bool { return p.a.env.Conns.PID(conn) == nil }
+	maps.DeleteFunc(p.cut, func(conn messages.ConnID, _ bool) bool { return closed(conn) })
+	// An entry of changes remains if an earlier stage has dropped the output.
+	maps.DeleteFunc(p.changes, func(conn messages.ConnID, _ []*replyvalues.Reply) bool { return closed(conn) })
+	maps.DeleteFunc(p.conns, func(_ messages.SessionID, conn messages.ConnID) bool { return closed(conn) })
 }

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"maps"
+	"slices"
 	"sort"
 	"sync"
 	"sync/atomic"
@@ -136,10 +138,7 @@ func (t *ConnTable) Len() int {
 // All lists the live connections in the order in which they came.
 func (t *ConnTable) All() []ConnEntry {
 	t.mu.RLock()
-	list := make([]ConnEntry, 0, len(t.conns))
-	for _, e := range t.conns {
-		list = append(list, e)
-	}
+	list := slices.AppendSeq(make([]ConnEntry, 0, len(t.conns)), maps.Values(t.conns))
 	t.mu.RUnlock()
 	sort.Slice(list, func(i, j int) bool { return list[i].ID < list[j].ID })
 	return list

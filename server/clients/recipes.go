@@ -41,13 +41,8 @@ const sequenceDigits = 10
 // order.
 func splitSequence(name string) (stem string, sequence int64, ok bool) {
 	at := len(name) - sequenceDigits
-	if at < 0 {
+	if at < 0 || strings.Trim(name[at:], "0123456789") != "" {
 		return name, 0, false
-	}
-	for i := at; i < len(name); i++ {
-		if name[i] < '0' || name[i] > '9' {
-			return name, 0, false
-		}
 	}
 	sequence, _ = strconv.ParseInt(name[at:], 10, 64)
 	return name[:at], sequence, true

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -99,9 +100,7 @@ func (c *Config) lateSettings(more []custom.Spec) (stageSettings, error) {
 // over lays these settings over others of a stage.
 func (s stageSettings) over(settings map[string]string, id string) map[string]string {
 	all := map[string]string{}
-	for name, value := range settings {
-		all[name] = value
-	}
+	maps.Copy(all, settings)
 	for name, entry := range s { // each key by itself: the order makes no difference
 		if name, ok := strings.CutPrefix(name, stagePrefix+id+"."); ok {
 			all[name] = entry.value

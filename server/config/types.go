@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -161,12 +162,7 @@ type Admin struct {
 
 // FourLetterAllowed tells whether the white list lets a four-letter word be answered.
 func (a Admin) FourLetterAllowed(word string) bool {
-	for _, w := range a.FourLetterWhitelist {
-		if w == "*" || w == word {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(a.FourLetterWhitelist, "*") || slices.Contains(a.FourLetterWhitelist, word)
 }
 
 // Metrics is the metrics provider of zoo.cfg: a port of its own for Prometheus, as ZooKeeper has it.

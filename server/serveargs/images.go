@@ -65,12 +65,7 @@ func kafkaStartArguments(script string, args []string) ([]string, error) {
 
 // isScript reports whether command is one of the named scripts, with or without a directory.
 func isScript(command string, names ...string) bool {
-	for _, name := range names {
-		if command == name || strings.HasSuffix(command, "/"+name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(names, func(name string) bool { return command == name || strings.HasSuffix(command, "/"+name) })
 }
 
 // zkServerArguments translates [--config DIR] start-foreground [FILE].

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -92,10 +93,8 @@ func (a *assessment) advise(code string, s Severity, member messages.ServerID, n
 }
 
 // ids returns the ids of all members and all queried servers, in ascending order.
-func (a *assessment) ids() (ids []messages.ServerID) {
-	for id := range a.answers {
-		ids = append(ids, id)
-	}
+func (a *assessment) ids() []messages.ServerID {
+	ids := slices.Collect(maps.Keys(a.answers))
 	for _, m := range a.members.Members {
 		ids = append(ids, m.ID)
 	}

@@ -2,7 +2,10 @@
 
 package replay
 
-import "sort"
+import (
+	"maps"
+	"sort"
+)
 
 // An access is the way in which a step uses a path. Steps commute if they all read the node, or all create and delete its children.
 type access int
@@ -107,9 +110,5 @@ func (o *ordering) retire(s *step) {
 		return
 	}
 	o.pruned = o.retired
-	for path, q := range o.queues {
-		if len(o.open(q.current)) == 0 {
-			delete(o.queues, path)
-		}
-	}
+	maps.DeleteFunc(o.queues, func(_ string, q *queue) bool { return len(o.open(q.current)) == 0 })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"slices"
 	"time"
 )
 
@@ -13,12 +14,7 @@ const httpProbeDelay = 500 * time.Millisecond
 
 // allSpeakHTTP reports whether every server responds to an HTTP request.
 func allSpeakHTTP(ctx context.Context, servers []string) bool {
-	for _, address := range servers {
-		if !speaksHTTP(ctx, address) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(servers, func(address string) bool { return !speaksHTTP(ctx, address) })
 }
 
 func speaksHTTP(ctx context.Context, address string) bool {

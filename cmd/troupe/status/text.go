@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -165,16 +166,10 @@ func disk(r *status.Report) string {
 	if r.DiskFullHours != nil {
 		return "full in " + status.Span(time.Duration(min(*r.DiskFullHours, 24*365*100)*float64(time.Hour))) + " at this rate"
 	}
-	watched := false
 	for _, m := range r.Members {
-		if m.Facts != nil {
-			for _, d := range m.Facts.Disks {
-				watched = watched || d.GrowthBytesPerHour != nil
-			}
+		if m.Facts != nil && slices.ContainsFunc(m.Facts.Disks, func(d status.Disk) bool { return d.GrowthBytesPerHour != nil }) {
+			return "usage is not growing"
 		}
-	}
-	if watched {
-		return "usage is not growing"
 	}
 	return "no estimate yet (needs 10 minutes of samples)"
 }

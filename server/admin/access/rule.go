@@ -1,5 +1,7 @@
 package access
 
+import "slices"
+
 // Rule specifies which callers may use a route.
 type Rule struct {
 	Need   Role
@@ -48,12 +50,7 @@ func (z *Authorizer) exempt(c *Caller, rule Rule) bool {
 
 // loggedIn reports whether a caller satisfies the client port's authentication requirement, if there is one.
 func (z *Authorizer) loggedIn(c *Caller) bool {
-	for _, scheme := range z.o.RequiredSchemes {
-		if c.has(scheme) {
-			return true
-		}
-	}
-	return len(z.o.RequiredSchemes) == 0
+	return len(z.o.RequiredSchemes) == 0 || slices.ContainsFunc(z.o.RequiredSchemes, c.has)
 }
 
 // effectiveRole returns the higher of a caller's granted role and the role that its exemptions amount to.
