@@ -1,7 +1,7 @@
 # Run `make` without arguments to list the targets. They are only shortcuts: CI runs .ci/run and does not use make.
 
 .DEFAULT_GOAL := help
-.PHONY: help quick check build test race tidy lint fuzz interop bench cover docker dist notices clean
+.PHONY: help quick check build test race tidy lint fuzz interop bench pictures cover docker dist notices clean
 
 FUZZ_SECONDS ?= 60
 BENCH ?= --help
@@ -39,6 +39,9 @@ interop: ## test with third-party ZooKeeper clients, including the slow tests (i
 
 bench: build ## run the load generator with the arguments in BENCH="..."
 	bin/troupe bench $(BENCH)
+
+pictures: ## retake the pictures of the console in the README and the manual (needs Chromium)
+	go test -tags browser ./server/console/browser -run TestPictures -pictures -timeout 10m
 
 cover: ## measure test coverage and write bin/coverage.html
 	@mkdir -p bin

@@ -30,7 +30,7 @@ import (
 
 // picturesFlag regenerates the manual's screenshots of the console, which takes a few minutes:
 //
-//	go test -tags browser ./server/console/browser -run TestPictures -pictures -timeout 10m
+//	make pictures
 var picturesFlag = flag.Bool("pictures", false, "regenerate the manual's screenshots of the console")
 
 const manualDir = "../../../cmd/troupe/manual/"
@@ -58,7 +58,7 @@ func TestPictures(t *testing.T) {
 		s.create(c, "/orders/config/zones/"+zone, `{"host":"db-`+zone+`.internal","port":5432}`)
 	}
 	for i := range 5 {
-		worker := s.connect()
+		worker := s.Members[i%3].Connect()
 		if err := worker.AddAuth(t.Context(), "digest", fmt.Appendf(nil, "orders-%d:secret", i+1)); err != nil {
 			t.Fatal(err)
 		}
@@ -102,7 +102,23 @@ func TestPictures(t *testing.T) {
 	s.see("/orders/config")
 	s.picture("subtrees")
 
+	s.tracePicture()
 	s.monitoringPictures(gate)
+}
+
+// tracePicture takes the screenshot of a write on a follower.
+func (s *site) tracePicture() {
+	c := s.Follower().Connect()
+	s.visit("/console/trace?path=/billing")
+	s.click("Start")
+	s.see("Tracing all members")
+	s.create(c, "/billing/rates", "")
+	s.see("/billing/rates")
+	s.click("Stop")
+	s.click("create")
+	s.see("learner handler for")
+	eval[bool](s.tab, `document.querySelector(".trace-requests").hidden = true`) // the waterfall is enough for a picture
+	s.picture("trace")
 }
 
 // monitoringPictures takes the screenshots that need a history. The gate slows a stage down for the last one.

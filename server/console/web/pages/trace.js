@@ -1,7 +1,7 @@
 // The Trace page: the live requests of all members, and a waterfall of each one's steps.
 
 import { lines } from "../lib/api.js";
-import { latency, time, visible } from "../lib/format.js";
+import { time, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
 import { PathLink, Problem } from "../lib/widgets.js";
 import { html, useEffect, useState } from "../vendor/preact.js";
@@ -16,7 +16,17 @@ import { html, useEffect, useState } from "../vendor/preact.js";
 
 const keptEvents = 300;
 const refreshMs = 250;
-const filters = Object.entries({ path: "Path", session: "Session", user: "User", address: "Address", slower: "Slower than, such as 50ms" });
+/** The parameter, label and example of each filter. */
+const filters = [
+  ["path", "Path", "/app"],
+  ["session", "Session", "0x…"],
+  ["user", "User", "billing"],
+  ["address", "Address", "10.0.3.0/24"],
+  ["slower", "Slower than", "50ms"],
+];
+
+/** Formats a duration with the precision of the command. @param {number} us */
+const milliseconds = (us) => `${(us / 1000).toFixed(2)} ms`;
 
 /** @param {import("../app.js").PageProps} props */
 export function Trace({ query }) {
@@ -57,9 +67,9 @@ export function Trace({ query }) {
     };
   }, [running]);
   const set = (/** @type {string} */ name, /** @type {string} */ value) => go(to("trace", { ...query, [name]: value }), true);
-  const field = (/** @type {string[]} */ [name, label]) =>
-    html`<input type="search" aria-label=${label} placeholder=${label} value=${query[name] ?? ""} disabled=${running}
-      onInput=${(/** @type {any} */ event) => set(name, event.target.value)} />`;
+  const field = (/** @type {string[]} */ [name, label, example]) =>
+    html`<label class="field">${label}<input type="search" aria-label=${label} placeholder=${example} value=${query[name] ?? ""}
+      disabled=${running} onInput=${(/** @type {any} */ event) => set(name, event.target.value)} /></label>`;
   const toggle = (/** @type {Event} */ event) => {
     event.preventDefault();
     setRunning(!running);
@@ -68,11 +78,11 @@ export function Trace({ query }) {
     <${Problem} error=${error} />
     <section class="card">
       <header><h1>Trace</h1><span class="dim" role="status">${started ? "Tracing all members" : "Requests appear while the trace runs"}</span></header>
-      <form class="row tools trace-filters" onSubmit=${toggle}>
+      <form class="row trace-filters" onSubmit=${toggle}>
         ${filters.map(field)}
         <label><input type="checkbox" checked=${query.errors === "true"} disabled=${running}
           onChange=${(/** @type {any} */ event) => set("errors", event.target.checked ? "true" : "")} /> Only errors</label>
-        <button type="submit">${running ? "Stop" : "Start"}</button>
+        <button type="submit" class="go">${running ? "Stop" : "Start"}</button>
       </form>
     </section>
     ${chosen && html`<${Waterfall} request=${chosen} />`}
@@ -97,7 +107,7 @@ function Row({ event, onChoose }) {
       <span class="dim">${event.path_hidden && "hidden by an ACL"}${event.other_paths ? ` and ${event.other_paths} more` : ""}</span>
     </td>
     <td class=${event.result === "ok" ? "" : "warn"}>${event.where ? `unanswered: ${visible(event.where)}` : event.result}</td>
-    <td class="n">${latency(event.duration_us / 1000)}</td>
+    <td class="n">${milliseconds(event.duration_us)}</td>
     <td><a href=${to("clients", { session: event.session })}>${visible(event.users?.join(", ") ?? "anonymous")}</a></td>
     <td>${visible(event.address)}</td>
   </tr>`;
@@ -108,11 +118,12 @@ function Waterfall({ request }) {
   const steps = request.steps ?? [];
   const width = Math.max(1, request.duration_us, ...steps.map((step) => step.start_us + step.work_us));
   const percent = (/** @type {number} */ us) => (100 * us) / width;
+  const cell = (/** @type {number} */ us) => html`<td class=${percent(us) < 1 ? "n dim" : "n"}>${milliseconds(us)}</td>`;
   const peer = (/** @type {Step} */ step) => (step.peer ? ` ${step.actor === "learner handler" ? "for" : "from"} ${step.peer}` : "");
   return html`<section class="card scroll trace-waterfall" aria-label="Steps">
     <header>
       <h2>${visible(`${request.operation} ${request.path ?? ""}`)}</h2>
-      <span class="dim">${latency(request.duration_us / 1000)}; light bars are waiting, dark bars are working, and the line is the reply</span>
+      <span class="dim">${milliseconds(request.duration_us)}; light bars are waiting, dark bars are working, and the line is the reply</span>
     </header>
     ${request.text && html`<p class="warn">Incomplete: ${visible(request.text)}.</p>`}
     <table>
@@ -120,7 +131,7 @@ function Waterfall({ request }) {
       <tbody>${steps.map(
         (step) => html`<tr>
           <td>${step.member ? `server ${step.member}` : "standalone"}</td><td>${visible(step.actor)}${peer(step)}</td><td>${visible(step.message)}</td>
-          <td class="n">${latency(step.wait_us / 1000)}</td><td class="n">${latency(step.work_us / 1000)}</td>
+          ${cell(step.wait_us)}${cell(step.work_us)}
           <td><svg viewBox="0 0 100 1" preserveAspectRatio="none" aria-hidden="true">
             <rect class="waiting" x=${percent(step.start_us - step.wait_us)} width=${percent(step.wait_us)} height="1" />
             <rect class="working" x=${percent(step.start_us)} width=${Math.max(percent(step.work_us), 0.2)} height="1" />
