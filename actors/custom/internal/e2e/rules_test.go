@@ -124,7 +124,7 @@ func quota(env *custom.Env, item *custom.Item) {
 	for _, c := range item.Changes() {
 		tenant := messages.ParentPath(c.Path)
 		if c.Op == messages.OpCreate && messages.ParentPath(tenant) == "/tenants" && env.TreeAfter(item).NumChildren(tenant) > 10 {
-			item.Reject(messages.ErrQuotaExceeded, tenant+" may have at most 10 children")
+			item.Reject(messages.ErrBadArguments, tenant+" may have at most 10 children")
 		}
 	}
 }
