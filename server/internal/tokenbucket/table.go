@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
@@ -12,11 +13,13 @@ import (
 // thousands matches numbers such as 10,000, 2,500 and 10.000, but not a plausible rate and burst, such as 10,100 or 100,500.
 var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d\b|(^|[ ,])[1-9]\d{0,2}\.\d{3}\b`)
 
+// maxKeptName bounds the search for the name in an invalid line, in bytes.
+const maxKeptName = 1024
+
 // ParseTable reads lines of the form name=rate or name=rate,burst; # begins a comment. A name that has only an invalid line keeps its
 // previous limit. The other results are the numbers of the first invalid line and of the first with a likely thousands separator, or 0.
 func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit, invalid, grouped int) {
 	limits = map[string]Limit{}
-	var mistakes strings.Builder
 	for n, line := range properties.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
@@ -38,12 +41,12 @@ func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit
 			continue
 		}
 		invalid = cmp.Or(invalid, n+1)
-		mistakes.WriteString(line + "\n")
-	}
-	for name, l := range previous { // any punctuation may be the mistake, so the name may be anywhere in a line
-		if _, set := limits[name]; !set && invalid > 0 {
-			if found, _ := regexp.MatchString(`(^|\W)`+regexp.QuoteMeta(name)+`\W`, mistakes.String()); found {
-				limits[name] = l
+		line = strings.TrimLeft(line, `{"' `) + " "
+		for end, c := range line[:min(len(line), maxKeptName)] { // any punctuation may be the mistake, so the name may end at each
+			if l, had := previous[line[:end]]; had && !unicode.IsLetter(c) && !unicode.IsDigit(c) {
+				if _, set := limits[line[:end]]; !set {
+					limits[line[:end]] = l
+				}
 			}
 		}
 	}

@@ -1,7 +1,9 @@
 package tokenbucket
 
 import (
+	"fmt"
 	"maps"
+	"strings"
 	"testing"
 )
 
@@ -27,6 +29,24 @@ func TestInvalidLineKeepsThePreviousLimitOfItsName(t *testing.T) {
 				t.Errorf("%q: got %v and the invalid line %d", name+mistake, limits, invalid)
 			}
 		}
+	}
+}
+
+// The stage holds requests while it parses, so the cost must not be the product of the names and the lines.
+func TestInvalidTableIsParsedInOnePass(t *testing.T) {
+	previous := map[string]Limit{}
+	var text strings.Builder
+	for i := range 500 {
+		previous[fmt.Sprint("tenant", i)] = Limit{1, 1}
+		fmt.Fprintf(&text, "\"tenant%d\": 100\n", i)
+	}
+	allocations := testing.AllocsPerRun(1, func() {
+		if limits, _, _ := ParseTable(text.String(), previous); !maps.Equal(limits, previous) {
+			t.Errorf("%d of %d limits remain", len(limits), len(previous))
+		}
+	})
+	if allocations > 10*500 {
+		t.Errorf("%v allocations for 500 lines", allocations)
 	}
 }
 
