@@ -94,25 +94,27 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 }
 
 // await keeps sessions alive until their clients have reconnected, and records the results. It takes at least a second, which limits the
-// pace. Some clients never resume a session, so a new one with the same address, logins and timeout counts as a reconnect. That guess may
-// be wrong, so it never applies to an owner of ephemeral nodes, and the old session is still kept alive.
+// pace. Some clients never resume a session, so a similar new one counts as a reconnect. That guess may be wrong, so the old session is
+// still kept alive.
 func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, known map[messages.SessionID]bool) {
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(s.running, maxWait)
 	defer cancel()
+	rounds := map[messages.SessionID]int{}
 	for len(pending) > 0 && ctx.Err() == nil {
 		for _, c := range pending {
 			s.postpone(c.Session, 0)
 		}
 		time.Sleep(time.Second)
 		conns, _, _ := s.send(order{}) // the clients of a member that fails remain pending
+		for _, c := range conns {
+			rounds[c.Session]++
+		}
 		pending = slices.DeleteFunc(pending, func(old conn) bool {
 			i := slices.IndexFunc(conns, func(c conn) bool { return c.Session == old.Session })
 			returns := maxReturns
-			if i < 0 && old.Names != nil && !old.Owner {
-				i = slices.IndexFunc(conns, func(c conn) bool {
-					return !known[c.Session] && c.Timeout == old.Timeout && slices.Equal(c.Names, old.Names)
-				})
+			if i < 0 {
+				i = slices.IndexFunc(conns, func(c conn) bool { return !known[c.Session] && c.mayReplace(old, rounds[c.Session]) })
 				returns = old.returns + 1
 			}
 			switch {
@@ -140,6 +142,12 @@ func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, 
 	for _, c := range pending {
 		p.Missing = append(p.Missing, c.Session.String())
 	}
+}
+
+// mayReplace reports whether a new session, which was seen in a number of rounds, may belong to the client of an old one. A short job of
+// the same application lasts for one round. An owner of ephemeral nodes must resume its session, or it loses them.
+func (c conn) mayReplace(old conn, rounds int) bool {
+	return rounds > 1 && !old.Owner && old.Names != nil && slices.Equal(c.Names, old.Names) && c.Timeout == old.Timeout
 }
 
 // postpone postpones the expiry of a session now, and then every second for a duration.
