@@ -12,7 +12,8 @@ func TestPointThatMaySeparateThousands(t *testing.T) {
 		"ssl.keyStore.password=1.234": false,
 	} {
 		_, warnings, err := loadText("dataDir=/data\nclientPort=2181\n"+line+"\n", nil, nil, nil)
-		if got := slices.ContainsFunc(warnings, func(w Warning) bool { return strings.Contains(w.Text, "thousands") }); got != want || err != nil {
+		got := slices.ContainsFunc(warnings, func(w Warning) bool { return strings.Contains(w.Text, "thousands") })
+		if got != want || err != nil {
 			t.Errorf("%s: %v, %v", line, warnings, err)
 		}
 	}

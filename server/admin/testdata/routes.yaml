@@ -31,9 +31,8 @@
     GET /readyz:
       help: >-
         200 while the server serves clients. The probe fails on a read-only server, on a leader with `leaderServes=no`, when the disk is
-        full or stalled, on a leader with too few followers whose disks work, when a request processor hangs, and without a
-        recorded codec. Of the [stages](monitoring.md#stages), only one at `BeforeRequest` or `BeforeReply` that refuses all paths counts.
-        While the member serves some requests, a stage or codec fails the probe only if another voter is healthy.
+        full or stalled, on a leader with too few followers whose disks work, when a request processor hangs, and in some cases when
+        [a stage is down or a codec is missing](monitoring.md#stages).
       parameters: *verbose
     GET /safe-to-stop:
       help: >-
