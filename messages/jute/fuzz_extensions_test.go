@@ -28,13 +28,18 @@ func readsBack[R any](t *testing.T, record []byte, decode func(*Decoder) R, enco
 func FuzzExtensionRecords(f *testing.F) {
 	f.Add((&PutRequest{Path: "/a", ACL: messages.WorldACL(messages.PermAll), Creates: math.MaxInt32, ExcessCreates: 1}).Append(nil))
 	f.Add((&WalkRequest{Path: "/a", Find: messages.Find{Name: "*"}, LongCreates: true}).Append(nil))
+	f.Add(AppendBool(AppendBool((&WalkRequest{Path: "/a"}).Append(nil), false), true))
 	f.Add((&CheckStatRequest{Path: "/a"}).Append(nil))
 	f.Add(AppendWalkEnd(AppendBool(AppendString(AppendInt(nil, 1), "/a"), true), &WalkReply{Usage: &messages.UsageReport{}}))
 	f.Add(AppendChildEntry(AppendInt(make([]byte, StatSize+12), 1), []byte("a"), false, 0, &messages.Stat{}))
 	f.Add(AppendRejection(nil, messages.NewRejection("stage", "reason")))
 	f.Fuzz(func(t *testing.T, record []byte) {
 		readsBack(t, record, DecodePutRequest, (*PutRequest).Append)
-		readsBack(t, record, DecodeWalkRequest, (*WalkRequest).Append)
+		readsBack(t, record, func(d *Decoder) WalkRequest {
+			q := DecodeWalkRequest(d)
+			q.Single = q.Single && q.LongCreates // it is sent only with that field
+			return q
+		}, (*WalkRequest).Append)
 		readsBack(t, record, DecodeChildrenPageRequest, (*ChildrenPageRequest).Append)
 		readsBack(t, record, func(d *Decoder) Guard { g, _ := DecodeGuard(d, GuardedVersion); return g }, (*Guard).Append)
 		readsBack(t, record, func(d *Decoder) CheckStatRequest {
