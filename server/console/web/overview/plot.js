@@ -94,7 +94,7 @@ function options(target, props) {
         incrs: [1, 2, 5, 10, 15, 30].map((n) => n * minuteMs),
         values: labels((ms) => time(ms).slice(11, 16)),
       },
-      { ...axis, size: 40, space: 24, values: labels(tick), ...(props.current.whole && { incrs: wholeSteps }) },
+      { ...axis, size: 46, space: 24, values: labels(tick), ...(props.current.whole && { incrs: wholeSteps }) },
     ],
     series: [
       {},

@@ -1,5 +1,6 @@
 // The Trace page: the live requests of all members, and a waterfall of each one's steps.
 
+import { latency } from "../clients/client.js";
 import { lines } from "../lib/api.js";
 import { time, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
@@ -24,9 +25,6 @@ const filters = [
   ["address", "Address", "10.0.3.0/24"],
   ["slower", "Slower than", "50ms"],
 ];
-
-/** Formats a duration with the precision of the command. @param {number} us */
-const milliseconds = (us) => `${(us / 1000).toFixed(2)} ms`;
 
 /** @param {import("../app.js").PageProps} props */
 export function Trace({ query }) {
@@ -107,7 +105,7 @@ function Row({ event, onChoose }) {
       <span class="dim">${event.path_hidden && "hidden by an ACL"}${event.other_paths ? ` and ${event.other_paths} more` : ""}</span>
     </td>
     <td class=${event.result === "ok" ? "" : "warn"}>${event.where ? `unanswered: ${visible(event.where)}` : event.result}</td>
-    <td class="n">${milliseconds(event.duration_us)}</td>
+    <td class="n">${latency(event.duration_us)}</td>
     <td><a href=${to("clients", { session: event.session })}>${visible(event.users?.join(", ") ?? "anonymous")}</a></td>
     <td>${visible(event.address)}</td>
   </tr>`;
@@ -118,12 +116,12 @@ function Waterfall({ request }) {
   const steps = request.steps ?? [];
   const width = Math.max(1, request.duration_us, ...steps.map((step) => step.start_us + step.work_us));
   const percent = (/** @type {number} */ us) => (100 * us) / width;
-  const cell = (/** @type {number} */ us) => html`<td class=${percent(us) < 1 ? "n dim" : "n"}>${milliseconds(us)}</td>`;
+  const cell = (/** @type {number} */ us) => html`<td class=${percent(us) < 1 ? "n dim" : "n"}>${latency(us)}</td>`;
   const peer = (/** @type {Step} */ step) => (step.peer ? ` ${step.actor === "learner handler" ? "for" : "from"} ${step.peer}` : "");
   return html`<section class="card scroll trace-waterfall" aria-label="Steps">
     <header>
       <h2>${visible(`${request.operation} ${request.path ?? ""}`)}</h2>
-      <span class="dim">${milliseconds(request.duration_us)}; light bars are waiting, dark bars are working, and the line is the reply</span>
+      <span class="dim">${latency(request.duration_us)}; light bars are waiting, dark bars are working, and the line is the reply</span>
     </header>
     ${request.text && html`<p class="warn">Incomplete: ${visible(request.text)}.</p>`}
     <table>
