@@ -36,7 +36,7 @@
     </dependency>
   </dependencies>
   <profiles>
-    <!-- In 3.10, Netty is an optional dependency, but TLS between members needs it. -->
+    <!-- In 3.10, Netty is an optional dependency, but TLS needs it. A TLS client port also needs its epoll transport. -->
     <profile>
       <id>netty</id>
       <activation>
@@ -50,6 +50,12 @@
           <groupId>io.netty</groupId>
           <artifactId>netty-handler</artifactId>
           <version>4.1.138.Final</version>
+        </dependency>
+        <dependency>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-transport-native-epoll</artifactId>
+          <version>4.1.138.Final</version>
+          <classifier>linux-x86_64</classifier>
         </dependency>
       </dependencies>
     </profile>
