@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
@@ -224,13 +225,14 @@ func (s *server) damageFile(file string, crashed bool) bool {
 	d := pick(w.rand, damages...)
 	data = d.apply(w.rand, data, used)
 	kind, _, _ := strings.Cut(path.Base(file), ".")
-	if kind == "format" && len(s.files("log"))+len(s.files("snapshots")) == 0 {
-		return false // no other file is left that shows the format, so the server asks its operator
+	damaged := s.disk.CrashClone(nil)
+	durable := overwrite(damaged, file, data) == nil
+	if !showsFormat(damaged, w.plan.layout()) {
+		return false // the data could be from a later release, so the server asks its operator
 	}
 	unrecorded := (crashed || s.emptied) && (kind == "log" || kind == "snapshot") // a damaged server has not recorded its log's end either
 	if unrecorded || (kind == "endOfLog" && data == nil) {
-		damaged := s.disk.CrashClone(nil)
-		if overwrite(damaged, file, data) != nil || losesSilently(s.disk, damaged) {
+		if !durable || losesSilently(s.disk, damaged) {
 			w.stats.add("L6: damage that looks like an unfinished write was left out")
 			return false
 		}
@@ -255,6 +257,22 @@ func overwrite(m *disk.MemFS, file string, data []byte) error {
 	}
 	_, err = f.WriteAt(data, 0)
 	return errors.Join(err, f.Truncate(int64(len(data))), f.Sync(), f.Close())
+}
+
+// showsFormat reports whether the format file, or the header of any snapshot or log segment, is intact.
+func showsFormat(m *disk.MemFS, layout *persistence.DataDir) bool {
+	if _, err := persistence.ReadDatabaseID(m, dataDir); err == nil {
+		return true
+	}
+	snapshots, _ := snapshot.List(m, layout.SnapshotDir)
+	segments, _ := txnlog.ListSegments(m, layout.LogDir)
+	return slices.ContainsFunc(snapshots, func(f snapshot.File) bool {
+		r, err := snapshot.Open(m, f.Path, 0)
+		return err == nil && r.Close() == nil
+	}) || slices.ContainsFunc(segments, func(s txnlog.Segment) bool {
+		_, err := txnlog.ReadDatabaseID(m, s)
+		return err == nil
+	})
 }
 
 // losesSilently reports whether the damaged disk loads without an error, but with a shorter history.

@@ -99,6 +99,14 @@ func TestNewEpochsProlongNoDistrust(t *testing.T) {
 	}
 }
 
+// In this run, a member's format file is damaged. Its only snapshot is then the last file that shows the format, and must be spared.
+func TestDamageSparesTheLastFileWithTheFormat(t *testing.T) {
+	slowtest.Mark(t)
+	if r := sim.Run(sim.Placed(sim.WithDamage(sim.Options{Seed: 9000748}), true)); r.Property != "" {
+		report(t, &r)
+	}
+}
+
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {
