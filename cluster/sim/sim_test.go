@@ -107,6 +107,14 @@ func TestDamageSparesTheLastFileWithTheFormat(t *testing.T) {
 	}
 }
 
+// In this run, an edited list adds new members, which receive a history with an earlier membership. All lose power before they serve.
+func TestNewMembersOfAnEditedListSurviveAPowerFailure(t *testing.T) {
+	slowtest.Mark(t)
+	if r := sim.Run(sim.Placed(sim.WithProcedures(sim.Options{Seed: 9001004}), true)); r.Property != "" {
+		report(t, &r)
+	}
+}
+
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {

@@ -188,11 +188,16 @@ func (id *identity) saveRoster(e *zab.SaveRoster) {
 	if m.status.leads() && id.knowsNoEnsemble() && id.standalone != nil {
 		id.replicated() // the first leader publishes the roster only after a quorum has its history
 	}
-	m.then(func() {
+	save := func(err error) {
+		if err != nil {
+			id.rosterSaved(e, err)
+			return
+		}
 		next := id.Identity
 		next.Roster, next.Indispensable = roster.Merge(update, id.known), next.Indispensable && id.indispensable()
 		id.store(next, func(err error) { id.rosterSaved(e, err) })
-	})
+	}
+	m.then(func() { m.members.storeBeforeAdmission(update, save) })
 }
 
 func (id *identity) rosterSaved(e *zab.SaveRoster, err error) {

@@ -96,6 +96,17 @@ func (ms *membership) storeServedList() {
 	}
 }
 
+// storeBeforeAdmission stores the list of a new directory that joins an existing ensemble, and then calls done. After an edit, the history
+// has a newer membership than the list, so the file would seem to be missing at a member's next start (checkMissing). It may wait.
+func (ms *membership) storeBeforeAdmission(r messages.Roster, done func(error)) {
+	if !r.Confirmed || ms.m.identity.Member || ms.recorded || ms.choice != nothingStored {
+		done(nil)
+		return
+	}
+	ms.recorded = true
+	ms.store(func(err error) { ms.recorded = err == nil; done(err) })
+}
+
 // mayHaveHadPeers reports whether the directory has been a member's, unless its roster shows that it was the only one.
 func (id *identity) mayHaveHadPeers() bool { return id.Member && len(id.Roster.Entries) != 1 }
 
