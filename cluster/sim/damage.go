@@ -228,6 +228,7 @@ func (s *server) damageFile(file string, crashed bool) bool {
 	damaged := s.disk.CrashClone(nil)
 	durable := overwrite(damaged, file, data) == nil
 	if !showsFormat(damaged, w.plan.layout()) {
+		w.stats.add("L6: damage that hides the directory's format was left out")
 		return false // the data could be from a later release, so the server asks its operator
 	}
 	unrecorded := (crashed || s.emptied) && (kind == "log" || kind == "snapshot") // a damaged server has not recorded its log's end either
