@@ -102,7 +102,8 @@ func (id *identity) publish() {
 	}
 }
 
-// store makes a changed identity durable, applies it if that succeeds, and then calls done. It may wait.
+// store makes a changed identity durable, applies it if that succeeds, and then calls done. A directory that becomes a member records
+// its list first, unless it founds an ensemble whose history will have no membership. It may wait.
 func (id *identity) store(next persistence.Identity, done func(error)) {
 	m := id.m
 	if next.Roster.Ensemble != id.Roster.Ensemble {
@@ -111,6 +112,23 @@ func (id *identity) store(next persistence.Identity, done func(error)) {
 	if id.admittedIn(next.Roster, next.Directory) {
 		next.AdmittedAs, next.Member, next.Trusted = m.config.Self, true, false
 	}
+	founder := !next.Roster.Confirmed && !id.known.Confirmed
+	if id.Member || !next.Member || (founder && !m.config.Reconfig) {
+		id.write(next, done)
+		return
+	}
+	m.members.record(func(err error) {
+		if err != nil {
+			done(err)
+			return
+		}
+		id.write(next, done)
+	})
+}
+
+// write is the last step of store. It may wait.
+func (id *identity) write(next persistence.Identity, done func(error)) {
+	m := id.m
 	m.onDisk(WriteIdentity{next}, func(outcome Done) {
 		if outcome.Err != nil {
 			done(outcome.Err)
@@ -188,16 +206,11 @@ func (id *identity) saveRoster(e *zab.SaveRoster) {
 	if m.status.leads() && id.knowsNoEnsemble() && id.standalone != nil {
 		id.replicated() // the first leader publishes the roster only after a quorum has its history
 	}
-	save := func(err error) {
-		if err != nil {
-			id.rosterSaved(e, err)
-			return
-		}
+	m.then(func() {
 		next := id.Identity
 		next.Roster, next.Indispensable = roster.Merge(update, id.known), next.Indispensable && id.indispensable()
 		id.store(next, func(err error) { id.rosterSaved(e, err) })
-	}
-	m.then(func() { m.members.storeBeforeAdmission(update, save) })
+	})
 }
 
 func (id *identity) rosterSaved(e *zab.SaveRoster, err error) {

@@ -19,8 +19,8 @@ type membership struct {
 
 	damage      error // why the stored membership cannot be read, or nil; the file is not overwritten until it is repaired
 	missing     bool  // no membership was stored at the start, and the history has not been compared with that yet
-	recorded    bool  // the directory has had a dynamic membership, so the file is kept up to date even without reconfiguration
-	unsaved     bool  // a static list has replaced the stored membership, but not yet on disk
+	recorded    bool  // the directory has or needs the file, which is then kept up to date even without reconfiguration
+	unsaved     bool  // the file is behind the view, because a list has replaced the stored membership or a write has failed
 	unannounced bool  // the view has changed, and the election has not been notified yet
 
 	choice        choice        // at the start
@@ -43,16 +43,20 @@ func (ms *membership) store(done func(error)) {
 		done(nil)
 		return
 	}
-	ms.m.onDisk(WriteMembership{ms.Kept()}, func(outcome Done) { done(outcome.Err) })
+	ms.m.onDisk(WriteMembership{ms.Kept()}, func(outcome Done) {
+		ms.recorded, ms.unsaved = true, outcome.Err != nil
+		done(outcome.Err)
+	})
 }
 
 // tryStore is like store, but only logs a failure. It may wait.
-func (ms *membership) tryStore() {
-	ms.store(func(err error) {
-		if err != nil {
-			ms.m.log(Error, "failed to persist the membership", "error", err)
-		}
-	})
+func (ms *membership) tryStore() { ms.store(ms.logFailure) }
+
+// logFailure logs an error of a write, unless it is nil.
+func (ms *membership) logFailure(err error) {
+	if err != nil {
+		ms.m.log(Error, "failed to persist the membership", "error", err)
+	}
 }
 
 // storeForRole stores a view that the role's actor is about to acknowledge. If that fails, the role ends. It may wait.

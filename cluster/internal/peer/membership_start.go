@@ -79,32 +79,29 @@ func (ms *membership) learn(members messages.Membership, live bool) (news bool) 
 	return ms.Commit(members)
 }
 
-// storeServedList stores the list with which a server without reconfiguration is about to serve, in two cases. After a recovery, an old
-// file must lead to this edit, and not to the quorum before it. If the history has a membership, the file would seem to be missing at the
-// next start (checkMissing). It may wait.
+// storeServedList stores the list with which a server without reconfiguration is about to serve. After a recovery, an old file must lead to
+// this edit, and not to the quorum before it. A member whose history has a membership may also lack the file until now. It may wait.
 func (ms *membership) storeServedList() {
-	switch {
-	case ms.m.config.Reconfig, ms.m.following.active():
-	case ms.choice == editedList:
-		ms.choice = unchangedList
-		ms.tryStore()
-	case !ms.recorded && !isRecovered(ms.Current()):
-		if logged, err := messages.ParseMembership(ms.inHistory()); err == nil && logged.Version != 0 {
-			ms.recorded = true
-			ms.tryStore()
-		}
+	if ms.m.config.Reconfig || ms.m.following.active() {
+		return
+	}
+	if ms.choice == editedList {
+		ms.choice, ms.unsaved = unchangedList, true
+	}
+	if logged, err := messages.ParseMembership(ms.inHistory()); ms.unsaved || (err == nil && logged.Version != 0) {
+		ms.record(ms.logFailure)
 	}
 }
 
-// storeBeforeAdmission stores the list of a new directory that joins an existing ensemble, and then calls done. After an edit, the history
-// has a newer membership than the list, so the file would seem to be missing at a member's next start (checkMissing). It may wait.
-func (ms *membership) storeBeforeAdmission(r messages.Roster, done func(error)) {
-	if !r.Confirmed || ms.m.identity.Member || ms.recorded || ms.choice != nothingStored {
+// record writes the file unless it is up to date, with or without reconfiguration, and then calls done. A member needs the file if its
+// history can have a newer membership than its list, as after an edit: checkMissing would take the file for lost. It may wait.
+func (ms *membership) record(done func(error)) {
+	if ms.recorded && !ms.unsaved {
 		done(nil)
 		return
 	}
 	ms.recorded = true
-	ms.store(func(err error) { ms.recorded = err == nil; done(err) })
+	ms.store(done)
 }
 
 // mayHaveHadPeers reports whether the directory has been a member's, unless its roster shows that it was the only one.
