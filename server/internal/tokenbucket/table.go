@@ -13,6 +13,9 @@ import (
 // thousands matches numbers such as 10,000, 2,500 and 10.000, but not a plausible rate and burst, such as 10,100 or 100,500.
 var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d\b|(^|[ ,])[1-9]\d{0,2}\.\d{3}\b`)
 
+// severalLimits matches a line such as "red=5 blue=5", but not the subject of a certificate, as in "CN=1 north=5".
+var severalLimits = regexp.MustCompile(`^[^=]*[^=A-Z\s]\s*=\s*[\d.]+([\s,;][^=]+=[\d.,\s]+)+$`)
+
 // maxKeptName bounds the search for the name in an invalid line, in bytes.
 const maxKeptName = 1024
 
@@ -38,7 +41,9 @@ func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit
 			if grouped == 0 && thousands.MatchString(numbers) {
 				grouped = n + 1
 			}
-			continue
+			if !severalLimits.MatchString(line) {
+				continue
+			}
 		}
 		invalid = cmp.Or(invalid, n+1)
 		line = strings.TrimLeft(line, `{"' `) + " "

@@ -32,6 +32,20 @@ func TestInvalidLineKeepsThePreviousLimitOfItsName(t *testing.T) {
 	}
 }
 
+func TestSeveralLimitsInOneLineAreInvalid(t *testing.T) {
+	previous := map[string]Limit{"red": {1, 1}}
+	for _, line := range []string{"red=5 blue=5", "red=5,blue=5", "red = 5; blue = 5", "red=5,10, blue=5", "red=0.5\t*=5", "red=5 a=5,9 b=5"} {
+		if limits, invalid, _ := ParseTable(line, previous); invalid != 1 || limits["red"] != previous["red"] {
+			t.Errorf("%q: got %v and the invalid line %d", line, limits, invalid)
+		}
+	}
+	for _, name := range []string{"CN=1 north", "x509:CN=7,OU=a", "cn=7,ou=a", "digest:ann:aGFzaA=="} {
+		if limits, invalid, _ := ParseTable(name+"=5", nil); invalid != 0 || limits[name] != (Limit{5, 5}) {
+			t.Errorf("%q: got %v and the invalid line %d", name, limits, invalid)
+		}
+	}
+}
+
 // The stage holds requests while it parses, so the cost must not be the product of the names and the lines.
 func TestInvalidTableIsParsedInOnePass(t *testing.T) {
 	previous := map[string]Limit{}
