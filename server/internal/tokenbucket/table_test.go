@@ -19,11 +19,7 @@ func TestLimitsWithEachLineEnd(t *testing.T) {
 func TestInvalidLineKeepsThePreviousLimitOfItsName(t *testing.T) {
 	for _, name := range []string{"a", "*", "digest:ann", "digest:ann:aGFzaA=="} {
 		previous := map[string]Limit{name: {1, 1}, "changed": {1, 1}, "removed": {1, 1}}
-		mistakes := []string{"=20/s", " = -1", "=", "=NaN", "=1,000,000", "=1e10", "=5 # five"}
-		if name[len(name)-1] != '=' {
-			mistakes = append(mistakes, "", " 20", ": 20", ":20", "=x=y", ";5", ",5", "-5", `": 5`)
-		}
-		for _, mistake := range mistakes {
+		for _, mistake := range []string{"=20/s", " = -1", "=", "=NaN", "=1,000,000", "=1e10", "=5 # five"} {
 			limits, invalid, _ := ParseTable("changed=2\n"+name+mistake+"\nchanged=x\nnew=3", previous)
 			if want := (map[string]Limit{name: {1, 1}, "changed": {2, 2}, "new": {3, 3}}); invalid != 2 || !maps.Equal(limits, want) {
 				t.Errorf("%q: got %v and the invalid line %d", name+mistake, limits, invalid)
@@ -32,13 +28,20 @@ func TestInvalidLineKeepsThePreviousLimitOfItsName(t *testing.T) {
 	}
 }
 
-func TestSeveralLimitsInOneLineAreInvalid(t *testing.T) {
-	previous := map[string]Limit{"red": {1, 1}}
-	for _, line := range []string{"red=5 blue=5", "red=5,blue=5", "red = 5; blue = 5", "red=5,10, blue=5", "red=0.5\t*=5", "red=5 a=5,9 b=5"} {
-		if limits, invalid, _ := ParseTable(line, previous); invalid != 1 || limits["red"] != previous["red"] {
+func TestInvalidLineWithoutAKnownNameKeepsAllPreviousLimits(t *testing.T) {
+	previous := map[string]Limit{"red": {1, 1}, "blue": {1, 1}, "changed": {1, 1}}
+	for _, line := range []string{
+		"red", "red 20", "red: 20", "red5", "red=x=y", "- red: 5", `{"red": 5, "blue": 6}`, "red: 5, blue: 6", "red=5;blue=6;",
+		"red=5 blue=5", "red=5,blue=5", "red = 5; blue = 5", "red=5,10, blue=5", "red=0.5\t*=5", "red=5 a=5,9 b=5",
+	} {
+		limits, invalid, _ := ParseTable("changed=2\n"+line, previous)
+		if want := (map[string]Limit{"red": {1, 1}, "blue": {1, 1}, "changed": {2, 2}}); invalid != 2 || !maps.Equal(limits, want) {
 			t.Errorf("%q: got %v and the invalid line %d", line, limits, invalid)
 		}
 	}
+}
+
+func TestNamesWithAnEqualsSign(t *testing.T) {
 	for _, name := range []string{"CN=1 north", "x509:CN=7,OU=a", "cn=7,ou=a", "digest:ann:aGFzaA=="} {
 		if limits, invalid, _ := ParseTable(name+"=5", nil); invalid != 0 || limits[name] != (Limit{5, 5}) {
 			t.Errorf("%q: got %v and the invalid line %d", name, limits, invalid)
