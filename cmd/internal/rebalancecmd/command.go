@@ -164,7 +164,7 @@ func (r *result) move(interrupt context.Context, e *admincall.Ensemble, query ur
 		if err != nil {
 			return err
 		}
-		futile += step.Returned
+		futile += max(step.Returned, 1) // a client that has replaced its session is in neither count
 		if step.Moved > 0 {
 			futile = 0
 		}
