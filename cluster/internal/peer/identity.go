@@ -103,7 +103,7 @@ func (id *identity) publish() {
 }
 
 // store makes a changed identity durable, applies it if that succeeds, and then calls done. A directory that becomes a member records
-// its list first, unless it founds an ensemble whose history will have no membership. It may wait.
+// its list first, unless it knows no confirmed ensemble and reconfiguration is disabled: storeServedList then decides. It may wait.
 func (id *identity) store(next persistence.Identity, done func(error)) {
 	m := id.m
 	if next.Roster.Ensemble != id.Roster.Ensemble {
