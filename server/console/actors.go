@@ -1,11 +1,5 @@
 package console
 
-import "github.com/troupekeeper/troupe/server/admin/access"
-
-func (s *Service) actorsRoutes() []Route {
-	return []Route{{Pattern: "GET /console/api/actors", Need: access.Viewer, Handler: s.answer(s.actors)}}
-}
-
 // actors returns the status.Actors of this server, or of the member in the parameter "member".
 func (s *Service) actors(r *Request) (any, error) {
 	actors, err := s.status.ActorsOf(r.Context(), r.URL.Query().Get("member"))

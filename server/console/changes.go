@@ -37,10 +37,6 @@ type ChangesLine struct {
 	Hidden int `json:"hidden,omitempty"`
 }
 
-func (s *Service) changesRoutes() []Route {
-	return []Route{{Pattern: "GET /console/api/changes", Need: access.Viewer, Handler: s.changes}}
-}
-
 // changes streams the changes to a subtree as JSON lines until the reader disconnects:
 //
 //	GET /console/api/changes?path=/app

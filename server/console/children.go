@@ -7,17 +7,8 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
 )
-
-// childrenRoutes returns the routes that list a node's children.
-func (s *Service) childrenRoutes() []Route {
-	return []Route{
-		{Pattern: "GET /console/api/children", Need: access.Viewer, Handler: s.answer(s.children)},
-		{Pattern: "GET /console/api/nearest", Need: access.Viewer, Handler: s.answer(s.nearest)},
-	}
-}
 
 // Children is one page of a node's children, sorted by name.
 type Children struct {

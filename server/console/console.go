@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"net/http"
-	"slices"
 
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
@@ -55,22 +54,52 @@ type Route struct {
 
 // Routes returns all routes of the console.
 func (s *Service) Routes() []Route {
-	return slices.Concat(
-		s.pageRoutes(),
-		s.ownRoutes(),
-		s.childrenRoutes(),
-		s.findRoutes(),
-		s.nodeRoutes(),
-		s.overviewRoutes(),
-		s.changesRoutes(),
-		s.actorsRoutes(),
-		s.helpRoutes(),
-		s.clientsRoutes(),
-		s.memberRoutes(),
-	)
-}
+	c := s.env.Clients
+	searches := make(chan struct{}, maxSearches)
+	find := func(w http.ResponseWriter, r *http.Request) { s.find(w, r, searches) }
+	return []Route{
+		{Pattern: "GET /{$}", Need: access.Viewer, Open: true, Handler: page},
+		{Pattern: "GET /console/{page}", Need: access.Viewer, Open: true, Handler: page},
+		{Pattern: "GET /console/web/{file...}", Need: access.Viewer, Open: true, Handler: file},
 
-// ownRoutes returns the routes that describe the console and its user.
-func (s *Service) ownRoutes() []Route {
-	return []Route{{Pattern: "GET /console/api/me", Need: access.Viewer, Handler: s.answer(s.me)}}
+		{Pattern: "GET /console/api/me", Need: access.Viewer, Handler: s.answer(s.me)},
+		{Pattern: "GET /console/api/children", Need: access.Viewer, Handler: s.answer(s.children)},
+		{Pattern: "GET /console/api/nearest", Need: access.Viewer, Handler: s.answer(s.nearest)},
+		{Pattern: "GET /console/api/find", Need: access.Viewer, Handler: find},
+
+		{Pattern: "GET /console/api/node", Need: access.Viewer, Handler: s.answer(s.node)},
+		{Pattern: "GET /console/api/node/wait", Need: access.Viewer, Handler: s.answer(s.wait)},
+		{Pattern: "POST /console/api/node/set", Need: access.Viewer, Handler: s.change(s.setNode)},
+		{Pattern: "POST /console/api/node/create", Need: access.Viewer, Handler: s.change(s.createNode)},
+		{Pattern: "GET /console/api/node/below", Need: access.Viewer, Handler: s.work(s.below)},
+		{Pattern: "POST /console/api/node/delete", Need: access.Viewer, Handler: s.work(s.changing(s.deleteNode))},
+		{Pattern: "POST /console/api/node/acl/preview", Need: access.Viewer, Handler: s.work(s.previewACL)},
+		{Pattern: "POST /console/api/node/acl", Need: access.Viewer, Handler: s.work(s.changing(s.setACL))},
+		{Pattern: "POST /console/api/check", Need: access.Viewer, Handler: withBodyTimeout(s.answer(s.check))},
+
+		{Pattern: "GET /console/api/overview", Need: access.Viewer, Handler: s.answer(s.overview)},
+		{Pattern: "GET /console/api/charts", Need: access.Viewer, Handler: s.answer(s.charts)},
+		{Pattern: "GET /console/api/changes", Need: access.Viewer, Handler: s.changes},
+		{Pattern: "GET /console/api/actors", Need: access.Viewer, Handler: s.answer(s.actors)},
+
+		{Pattern: "GET /console/api/manual", Need: access.Viewer, Handler: s.answer(s.manual)},
+		{Pattern: "GET /console/manual/{picture}", Need: access.Viewer, Open: true, Handler: s.picture},
+		{Pattern: "GET /console/api/settings", Need: access.Viewer, Handler: s.answer(s.settings)},
+
+		{Pattern: "GET /console/api/clients", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerList))},
+		{Pattern: "GET /console/api/watchers", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerWatchers))},
+		{Pattern: "GET /console/api/locks", Need: access.Viewer, Handler: s.answer(s.withLabels(c.AnswerLocks))},
+		{Pattern: "GET /console/api/session", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerSession))},
+		{Pattern: "GET /console/api/session/legacy", Need: access.Viewer, Handler: s.answer(s.withLabels(c.AnswerLegacy))},
+		{Pattern: "POST /console/api/session/end", Need: access.Operator, Guarded: true, Handler: s.change(s.endSession),
+			Parameters: []string{"id"}},
+
+		// Each route of a member's page requires the same role as the admin route that offers the same: the command slow_writes, the
+		// support bundle, and /move-leader. For backups, the page calls /backup and /backups directly.
+		{Pattern: "GET /console/api/member/access", Need: access.Viewer, Handler: s.answer(s.memberAccess)},
+		{Pattern: "GET /console/api/member/writes", Need: access.Viewer, Handler: s.answer(ofMember("slowest writes", s.status.SlowWrites))},
+		{Pattern: "GET /console/api/member/warnings", Need: access.Operator, Handler: s.answer(ofMember("warnings", s.status.Warnings))},
+		{Pattern: "POST /console/api/member/transfer", Need: access.Operator, Handler: s.change(s.transferLeadership),
+			Parameters: []string{"from", "to"}},
+	}
 }

@@ -28,13 +28,6 @@ const (
 	searchQueueTimeout = 10 * time.Second
 )
 
-// findRoutes returns the route for searching a subtree.
-func (s *Service) findRoutes() []Route {
-	slots := make(chan struct{}, maxSearches)
-	find := func(w http.ResponseWriter, r *http.Request) { s.find(w, r, slots) }
-	return []Route{{Pattern: "GET /console/api/find", Need: access.Viewer, Handler: find}}
-}
-
 // Found is a line of a search response that holds one matching node.
 type Found struct {
 	Path string `json:"path"`

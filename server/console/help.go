@@ -5,17 +5,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
-
-	"github.com/troupekeeper/troupe/server/admin/access"
 )
-
-func (s *Service) helpRoutes() []Route {
-	return []Route{
-		{Pattern: "GET /console/api/manual", Need: access.Viewer, Handler: s.answer(s.manual)},
-		{Pattern: "GET /console/manual/{picture}", Need: access.Viewer, Open: true, Handler: s.picture},
-		{Pattern: "GET /console/api/settings", Need: access.Viewer, Handler: s.answer(s.settings)},
-	}
-}
 
 // ManualPage is a page of the manual in Markdown. Its first line is "# " and the title.
 type ManualPage struct {

@@ -17,18 +17,6 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// memberRoutes returns the routes of a member's page. Each requires the same role as the admin route that offers the same: the command
-// slow_writes, the support bundle, and /move-leader. For backups, the page calls /backup and /backups directly.
-func (s *Service) memberRoutes() []Route {
-	return []Route{
-		{Pattern: "GET /console/api/member/access", Need: access.Viewer, Handler: s.answer(s.memberAccess)},
-		{Pattern: "GET /console/api/member/writes", Need: access.Viewer, Handler: s.answer(ofMember("slowest writes", s.status.SlowWrites))},
-		{Pattern: "GET /console/api/member/warnings", Need: access.Operator, Handler: s.answer(ofMember("warnings", s.status.Warnings))},
-		{Pattern: "POST /console/api/member/transfer", Need: access.Operator, Handler: s.change(s.transferLeadership),
-			Parameters: []string{"from", "to"}},
-	}
-}
-
 // memberAccess lets the page explain why something is unavailable without requesting it. A rejected request would be recorded in the audit
 // log, and could make the browser prompt for a password.
 func (s *Service) memberAccess(r *Request) (any, error) {

@@ -6,27 +6,11 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
 // firstBytes limits the part of a value that a response contains, unless the complete value is requested.
 const firstBytes = 256 << 10
-
-// nodeRoutes returns the routes for a single node.
-func (s *Service) nodeRoutes() []Route {
-	return []Route{
-		{Pattern: "GET /console/api/node", Need: access.Viewer, Handler: s.answer(s.node)},
-		{Pattern: "GET /console/api/node/wait", Need: access.Viewer, Handler: s.answer(s.wait)},
-		{Pattern: "POST /console/api/node/set", Need: access.Viewer, Handler: s.change(s.setNode)},
-		{Pattern: "POST /console/api/node/create", Need: access.Viewer, Handler: s.change(s.createNode)},
-		{Pattern: "GET /console/api/node/below", Need: access.Viewer, Handler: s.work(s.below)},
-		{Pattern: "POST /console/api/node/delete", Need: access.Viewer, Handler: s.work(s.changing(s.deleteNode))},
-		{Pattern: "POST /console/api/node/acl/preview", Need: access.Viewer, Handler: s.work(s.previewACL)},
-		{Pattern: "POST /console/api/node/acl", Need: access.Viewer, Handler: s.work(s.changing(s.setACL))},
-		{Pattern: "POST /console/api/check", Need: access.Viewer, Handler: withBodyTimeout(s.answer(s.check))},
-	}
-}
 
 // Node describes a node to a page. It contains only information that the user may read.
 type Node struct {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
@@ -12,13 +11,6 @@ import (
 type Overview struct {
 	*status.Report
 	Course *status.Course `json:"course"`
-}
-
-func (s *Service) overviewRoutes() []Route {
-	return []Route{
-		{Pattern: "GET /console/api/overview", Need: access.Viewer, Handler: s.answer(s.overview)},
-		{Pattern: "GET /console/api/charts", Need: access.Viewer, Handler: s.answer(s.charts)},
-	}
 }
 
 func (s *Service) charts(*Request) (any, error) { return s.status.Charts(), nil }

@@ -12,8 +12,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
 // files holds the console's static files. All pages share one HTML document, whose script selects the page by URL.
@@ -24,14 +22,6 @@ var files embed.FS
 // policy is the Content Security Policy: pages may load resources only from this server, and may not be embedded in a frame.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
 	"form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
-
-func (s *Service) pageRoutes() []Route {
-	return []Route{
-		{Pattern: "GET /{$}", Need: access.Viewer, Open: true, Handler: page},
-		{Pattern: "GET /console/{page}", Need: access.Viewer, Open: true, Handler: page},
-		{Pattern: "GET /console/web/{file...}", Need: access.Viewer, Open: true, Handler: file},
-	}
-}
 
 // page serves the HTML document. Its links are relative, because a proxy may have stripped a prefix from the path.
 func page(w http.ResponseWriter, r *http.Request) {
