@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -60,16 +61,13 @@ func walkBelow(ctx context.Context, list lister, parent string, names []string, 
 	return nil
 }
 
-// each calls work for all paths, up to inFlight of them at the same time, and returns the first error by position.
-// After an error no new work begins.
+// each calls work for all paths concurrently, and returns the first error by position. After an error no new work begins.
 func each(ctx context.Context, paths []string, work func(i int, path string) error) error {
 	errs := make([]error, len(paths))
-	slots := make(chan struct{}, inFlight)
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var wg sync.WaitGroup
 	for i, path := range paths {
-		slots <- struct{}{}
 		if running.Err() != nil {
 			errs[i] = ctx.Err()
 			break
@@ -78,14 +76,8 @@ func each(ctx context.Context, paths []string, work func(i int, path string) err
 			if errs[i] = work(i, path); errs[i] != nil {
 				stop()
 			}
-			<-slots
 		})
 	}
 	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(errs...)
 }
