@@ -148,20 +148,11 @@ func parseACL(text string) ([]messages.ACL, error) {
 func parsePerms(letters string) (messages.Perm, error) {
 	var perms messages.Perm
 	for _, l := range letters {
-		switch l {
-		case 'c':
-			perms |= messages.PermCreate
-		case 'd':
-			perms |= messages.PermDelete
-		case 'r':
-			perms |= messages.PermRead
-		case 'w':
-			perms |= messages.PermWrite
-		case 'a':
-			perms |= messages.PermAdmin
-		default:
+		bit := strings.IndexRune("rwcda", l) // in the order of the permission bits
+		if bit < 0 {
 			return 0, fmt.Errorf("Unknown perm type: %c (the letters are c, d, r, w and a)", l)
 		}
+		perms |= 1 << bit
 	}
 	return perms, nil
 }

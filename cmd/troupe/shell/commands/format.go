@@ -35,15 +35,10 @@ func printACL(w io.Writer, list []messages.ACL) {
 	}
 }
 
-// formatList is zkCli's form of a list, which is one line.
-func formatList(names []string) string {
-	return messages.OneLine("[" + strings.Join(names, ", ") + "]")
-}
-
 // printList prints names in zkCli's form, or one a line.
 func (env *Env) printList(names []string) {
 	if !env.Quiet {
-		env.printf("%s\n", formatList(names))
+		env.printf("%s\n", messages.OneLine("["+strings.Join(names, ", ")+"]"))
 		return
 	}
 	for _, name := range names {

@@ -147,16 +147,13 @@ func countCommand() *Command {
 		Name: "getAllChildrenNumber", Usage: "path", Least: 1, Most: 1,
 		About:   "prints the number of a node's descendants",
 		Example: "getAllChildrenNumber /",
-		Run: eachMatch(func(ctx context.Context, env *Env, a Arguments) error {
-			if err := checkPath(a.rest[0]); err != nil {
-				return err
-			}
+		Run: eachMatch(onValidPath(func(ctx context.Context, env *Env, a Arguments) error {
 			n, err := env.Client.DescendantCount(ctx, a.rest[0])
 			if err != nil {
 				return err
 			}
 			return env.Show(countJSON{Path: a.rest[0], Count: n}, func() { env.printf("%d\n", n) })
-		}),
+		})),
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
@@ -98,16 +99,8 @@ func (env *Env) listChange(l *List, c subtree.Change) error {
 
 // summary joins the parts with commas, omitting those whose count is 0.
 func summary(parts ...string) string {
-	var some []string
-	for _, p := range parts {
-		if p != "" && !strings.HasPrefix(p, "0 ") {
-			some = append(some, p)
-		}
-	}
-	if len(some) == 0 {
-		return "nothing"
-	}
-	return strings.Join(some, ", ")
+	parts = slices.DeleteFunc(parts, func(p string) bool { return p == "" || strings.HasPrefix(p, "0 ") })
+	return cmp.Or(strings.Join(parts, ", "), "nothing")
 }
 
 // interrupted adds a line to err that describes how far the command got and how to resume it.

@@ -95,14 +95,11 @@ func syncCommand() *Command {
 		Name: "sync", Usage: "path", Least: 1, Most: 1,
 		About:   "waits until this server has applied all earlier writes",
 		Example: "sync /",
-		Run: func(ctx context.Context, env *Env, a Arguments) error {
-			if err := checkPath(a.rest[0]); err != nil {
-				return err
-			}
+		Run: onValidPath(func(ctx context.Context, env *Env, a Arguments) error {
 			if err := env.Client.Sync(ctx, a.rest[0]); err != nil {
 				return err
 			}
 			return env.Show(pathJSON{Path: a.rest[0]}, func() { env.printf("Sync is OK\n") })
-		},
+		}),
 	}
 }

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"regexp"
@@ -242,9 +243,7 @@ func (t *table) rows(w io.Writer, rows *yaml.Node) {
 		_, of, _ := cells(row)
 		values := make([]string, len(t.columns))
 		for i, c := range t.columns {
-			if values[i] = of[c.name]; values[i] == "" {
-				values[i] = emptyCell
-			}
+			values[i] = cmp.Or(of[c.name], emptyCell)
 		}
 		t.line(w, values)
 	}
