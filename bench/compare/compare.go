@@ -225,17 +225,18 @@ func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error
 		if err := c.large(ctx, cfg, s.Name, round); err != nil {
 			return err
 		}
-		if err := c.runWorkloads(ctx, servers, round); err != nil {
-			return err
-		}
-		if err := c.largeSets(ctx, servers, round); err != nil {
-			return err
-		}
-		if err := c.neighbors(ctx, servers, round); err != nil {
-			return err
-		}
-		return c.filledTree(ctx, servers, round)
+		return c.commonRows(ctx, servers, round)
 	})
+}
+
+// commonRows measures the rows that are the same for a standalone server and an ensemble.
+func (c *comparer) commonRows(ctx context.Context, servers *subject.Servers, round int) error {
+	for _, step := range []func(context.Context, *subject.Servers, int) error{c.runWorkloads, c.largeSets, c.neighbors, c.filledTree} {
+		if err := step(ctx, servers, round); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // peak is what the first subject reached with the mix in a round.

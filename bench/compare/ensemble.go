@@ -68,16 +68,7 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 	if err := c.again(ctx, fmt.Sprintf("round %d, %s, %s", round, servers.Subject.Name, measureIdleCPU), idle); err != nil {
 		return err
 	}
-	if err := c.runWorkloads(ctx, servers, round); err != nil {
-		return err
-	}
-	if err := c.largeSets(ctx, servers, round); err != nil {
-		return err
-	}
-	if err := c.neighbors(ctx, servers, round); err != nil {
-		return err
-	}
-	if err := c.filledTree(ctx, servers, round); err != nil {
+	if err := c.commonRows(ctx, servers, round); err != nil {
 		return err
 	}
 	return c.outages(ctx, servers, round)

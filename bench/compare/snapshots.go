@@ -163,14 +163,11 @@ func snapshotEffect(from time.Time, series []load.Interval, busy []time.Time) (r
 		}
 		end := from.Add(time.Duration(step.AtSeconds * float64(time.Second)))
 		begin := end.Add(-time.Duration(step.Seconds * float64(time.Second)))
-		at := &calm
-		for _, t := range busy {
-			if t.After(begin) && t.Before(end.Add(snapshotPoll)) {
-				at = &during
-				break
-			}
+		if slices.ContainsFunc(busy, func(t time.Time) bool { return t.After(begin) && t.Before(end.Add(snapshotPoll)) }) {
+			during = append(during, step.P99US)
+		} else {
+			calm = append(calm, step.P99US)
 		}
-		*at = append(*at, step.P99US)
 	}
 	if len(during) == 0 || len(calm) == 0 {
 		return 0, false
