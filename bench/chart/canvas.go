@@ -110,33 +110,21 @@ func faceOf(size float64, bold bool) font.Face {
 	return face
 }
 
-// measured keeps a face for each style that texts are measured in.
-var measured sync.Map
+var (
+	measuring sync.Mutex              // guards measured and its faces, which are not safe for concurrent use
+	measured  = map[Style]font.Face{} // a face for each size and weight that texts are measured in
+)
 
 // textWidth is how wide a text is at most.
 func textWidth(text string, size float64, bold bool) float64 {
-	type key struct {
-		size float64
-		bold bool
+	measuring.Lock()
+	defer measuring.Unlock()
+	key := Style{Size: size, Bold: bold}
+	if measured[key] == nil {
+		measured[key] = faceOf(size, bold)
 	}
-	face, ok := measured.Load(key{size, bold})
-	if !ok {
-		face, _ = measured.LoadOrStore(key{size, bold}, &lockedFace{face: faceOf(size, bold)})
-	}
-	return face.(*lockedFace).width(text) * widthMargin
-}
-
-// lockedFace is a face that several goroutines may use.
-type lockedFace struct {
-	mu   sync.Mutex
-	face font.Face
-}
-
-func (f *lockedFace) width(text string) float64 {
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	const fraction = 64
-	return float64(font.MeasureString(f.face, text)) / fraction
+	return float64(font.MeasureString(measured[key], text)) / fraction * widthMargin
 }
 
 // cut shortens a text to a width, with an ellipsis.
