@@ -95,9 +95,8 @@ func lockFolder(fsys disk.FS, place Place) (unlock func(), err error) {
 
 // loss is what a cut gives up.
 type loss struct {
-	kept        messages.Zxid // the last transaction before the cut
-	count       int64
-	first, last messages.Zxid
+	kept       messages.Zxid // the last transaction before the cut
+	segmentSum               // the transactions after it
 }
 
 // tellLoss describes what the cut gives up, as far as it can still be read.
@@ -114,7 +113,11 @@ func tellLoss(ctx context.Context, o *CutOptions, place Place) error {
 	s := scan{fs: o.FS, place: place}
 	var l loss
 	err = s.each(ctx, func(t *Txn) error {
-		l.add(t.Header.Zxid, before(segments, at, o.Offset, t))
+		if i := indexOf(segments, t.File); i < at || (i == at && t.Offset < o.Offset) {
+			l.kept = t.Header.Zxid
+		} else {
+			l.add(&t.Header)
+		}
 		return nil
 	})
 	if err != nil {
@@ -145,24 +148,6 @@ func tellLoss(ctx context.Context, o *CutOptions, place Place) error {
 	}
 	fmt.Fprintln(o.Out, "Removed writes are undone, even if clients saw them succeed. The removed bytes are saved, not deleted.")
 	return nil
-}
-
-// before tells whether a transaction is in front of the cut.
-func before(segments []txnlog.Segment, at int, off int64, t *Txn) bool {
-	i := indexOf(segments, t.File)
-	return i < at || (i == at && t.Offset < off)
-}
-
-func (l *loss) add(zxid messages.Zxid, kept bool) {
-	if kept {
-		l.kept = zxid
-		return
-	}
-	if l.count == 0 {
-		l.first = zxid
-	}
-	l.last = zxid
-	l.count++
 }
 
 func (l *loss) print(out io.Writer, damage *disk.DamageError) {

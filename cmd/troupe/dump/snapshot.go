@@ -31,12 +31,12 @@ type SnapshotOptions struct {
 // Snapshot dumps a snapshot. whole is false if it is damaged, which is described on o.Err after all that could be read.
 // The error is for a file that can't be read, a cancelled context, or output that nobody takes.
 func Snapshot(ctx context.Context, o SnapshotOptions) (whole bool, err error) {
-	name, err := o.file()
+	files, err := o.Place.snapshots(o.FS)
 	if err != nil {
 		return false, err
 	}
 	out := bufio.NewWriterSize(o.Out, 64<<10)
-	d := &snapshotDump{o: &o, name: name, index: newPathIndex(), acls: map[uint32]*aclUse{}}
+	d := &snapshotDump{o: &o, name: files[0].Path, index: newPathIndex(), acls: map[uint32]*aclUse{}}
 	if o.Style.JSON {
 		d.to = &snapshotJSON{newEncoder(out), o.Style}
 	} else {
@@ -51,18 +51,16 @@ func Snapshot(ctx context.Context, o SnapshotOptions) (whole bool, err error) {
 	return false, nil
 }
 
-func (o *SnapshotOptions) file() (string, error) {
-	if o.Place.File != "" {
-		return o.Place.File, nil
+// snapshots returns the file that the place names, or else all snapshots in its directory, newest first. There is at least one.
+func (p Place) snapshots(fsys disk.FS) ([]snapshot.File, error) {
+	if p.File != "" {
+		return []snapshot.File{{Path: p.File}}, nil
 	}
-	files, err := snapshot.List(o.FS, o.Place.Dir)
-	if err != nil {
-		return "", err
+	files, err := snapshot.List(fsys, p.Dir)
+	if err == nil && len(files) == 0 {
+		err = fmt.Errorf("no snapshot in %s", p.Dir)
 	}
-	if len(files) == 0 {
-		return "", fmt.Errorf("no snapshot in %s", o.Place.Dir)
-	}
-	return files[0].Path, nil
+	return files, err
 }
 
 // snapshotSink is a form in which a snapshot is written.

@@ -18,14 +18,9 @@ import (
 // tree with the digest that was written. It holds one tree at a time in memory. What it found goes to out; whole tells
 // whether all are good. The error is for files that can't be read, or a cancelled context.
 func CheckSnapshots(ctx context.Context, fsys disk.FS, place Place, style Style, out io.Writer) (whole bool, err error) {
-	files := []snapshot.File{{Path: place.File}}
-	if place.File == "" {
-		if files, err = snapshot.List(fsys, place.Dir); err != nil {
-			return false, err
-		}
-		if len(files) == 0 {
-			return false, fmt.Errorf("no snapshot in %s", place.Dir)
-		}
+	files, err := place.snapshots(fsys)
+	if err != nil {
+		return false, err
 	}
 	fmt.Fprintf(out, "snapshots in %s\n", place.Dir)
 	good, checked, newest := 0, 0, ""
