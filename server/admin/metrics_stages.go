@@ -40,25 +40,22 @@ func describeStages(ch chan<- *prometheus.Desc) {
 
 func collectStages(ch chan<- prometheus.Metric, rt *engine.Runtime) {
 	d := &stageDescs
-	send := func(desc *prometheus.Desc, kind prometheus.ValueType, value float64, labels ...string) {
-		ch <- series(desc, kind, value, labels...)
-	}
 	for _, s := range custom.BoardOf(rt).All() {
 		status := s.Status()
-		send(d.up, prometheus.GaugeValue, oneIf(status.State == "up" || status.State == "off"), s.ID)
-		send(d.shown, prometheus.CounterValue, float64(s.Shown.Load()), s.ID)
-		send(d.refused, prometheus.CounterValue, float64(s.Refused.Load()), s.ID)
-		send(d.held, prometheus.GaugeValue, float64(status.Held), s.ID)
-		send(d.failures, prometheus.CounterValue, float64(s.Failures.Load()), s.ID)
-		send(d.stuck, prometheus.CounterValue, float64(s.Stuck.Load()), s.ID)
+		ch <- series(d.up, prometheus.GaugeValue, oneIf(status.State == "up" || status.State == "off"), s.ID)
+		ch <- series(d.shown, prometheus.CounterValue, float64(s.Shown.Load()), s.ID)
+		ch <- series(d.refused, prometheus.CounterValue, float64(s.Refused.Load()), s.ID)
+		ch <- series(d.held, prometheus.GaugeValue, float64(status.Held), s.ID)
+		ch <- series(d.failures, prometheus.CounterValue, float64(s.Failures.Load()), s.ID)
+		ch <- series(d.stuck, prometheus.CounterValue, float64(s.Stuck.Load()), s.ID)
 		if c := status.Consumer; c != nil {
-			send(consumerDescs.lag, prometheus.GaugeValue, float64(c.LagTransactions), s.ID)
-			send(consumerDescs.lagSeconds, prometheus.GaugeValue, float64(c.LagMs)/1000, s.ID)
-			send(consumerDescs.errors, prometheus.CounterValue, float64(c.Errors), s.ID)
-			send(consumerDescs.gaps, prometheus.CounterValue, float64(c.Gaps), s.ID)
+			ch <- series(consumerDescs.lag, prometheus.GaugeValue, float64(c.LagTransactions), s.ID)
+			ch <- series(consumerDescs.lagSeconds, prometheus.GaugeValue, float64(c.LagMs)/1000, s.ID)
+			ch <- series(consumerDescs.errors, prometheus.CounterValue, float64(c.Errors), s.ID)
+			ch <- series(consumerDescs.gaps, prometheus.CounterValue, float64(c.Gaps), s.ID)
 		}
 		for _, key := range slices.Sorted(maps.Keys(status.Counters)) {
-			send(d.counter, prometheus.GaugeValue, float64(status.Counters[key]), s.ID, key)
+			ch <- series(d.counter, prometheus.GaugeValue, float64(status.Counters[key]), s.ID, key)
 		}
 	}
 }
