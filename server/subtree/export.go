@@ -26,17 +26,10 @@ func Export(ctx context.Context, p Place, w io.Writer) (Exported, error) {
 		return r, err
 	}
 	out := bufio.NewWriterSize(w, 1<<20)
-	var line []byte
-	write := func(v any) (err error) {
-		if line, err = appendLine(line[:0], v); err == nil {
-			_, err = out.Write(line)
-		}
-		return err
-	}
 	head := headLine{
 		Format: format, Source: p.Client.ServerPath(p.Path), Zxid: p.Client.LastZxid().String(), Time: timestamp(time.Now().UnixMilli()),
 	}
-	if err := write(head); err != nil {
+	if err := writeLine(out, head); err != nil {
 		return r, err
 	}
 	denied := p.Denied
@@ -55,12 +48,12 @@ func Export(ctx context.Context, p Place, w io.Writer) (Exported, error) {
 		if isMasked(n.ACL) {
 			r.Masked++
 		}
-		return write(newNodeLine(n))
+		return writeLine(out, newNodeLine(n))
 	})
 	if err != nil {
 		return r, err
 	}
-	if err := write(endLine{Nodes: &r.Nodes, Denied: r.Denied}); err != nil {
+	if err := writeLine(out, endLine{Nodes: &r.Nodes, Denied: r.Denied}); err != nil {
 		return r, err
 	}
 	return r, out.Flush()

@@ -1,6 +1,7 @@
 package subtree
 
 import (
+	"bytes"
 	"reflect"
 	"testing"
 )
@@ -22,7 +23,9 @@ func FuzzParseLine(f *testing.F) {
 		if err != nil || n == nil {
 			return
 		}
-		line, err := appendLine(nil, newNodeLine(n))
+		var written bytes.Buffer
+		err = writeLine(&written, newNodeLine(n))
+		line := written.Bytes()
 		if again, readErr := read(line); err != nil || readErr != nil || !reflect.DeepEqual(again, n) {
 			t.Fatalf("%+v is written as %s and read back as %+v: %v, %v", n, line, again, err, readErr)
 		}

@@ -73,12 +73,10 @@ const (
 // topPath stands for the exported node itself.
 const topPath = "."
 
-func appendLine(dst []byte, v any) ([]byte, error) {
-	b := bytes.NewBuffer(dst)
-	e := json.NewEncoder(b)
+func writeLine(w io.Writer, v any) error {
+	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
-	err := e.Encode(v)
-	return b.Bytes(), err
+	return e.Encode(v)
 }
 
 func newNodeLine(n *Node) nodeLine {
