@@ -25,6 +25,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/join"
+	"github.com/troupekeeper/troupe/server/members"
 )
 
 // Join finds the ensemble for a configuration that has the "join" setting, and returns the options to pass to New. It blocks until the
@@ -79,7 +80,7 @@ func newCandidate(o Options) (*Server, *join.Candidate, error) {
 // startCalls starts the parts of a server that make calls, and returns the function that stops them.
 func (s *Server) startCalls() (stop func()) {
 	s.startRuntime()
-	s.members = newCalls()
+	s.members = members.New(members.Options{}) // this server has no id and knows no members yet
 	return func() {
 		s.closeCalls()
 		s.stopActor(s.listener)

@@ -13,13 +13,9 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/join"
-	"github.com/troupekeeper/troupe/server/members"
 )
 
 var errNotJoined = errors.New("this server has no ensemble yet: call Join first and pass the options that it returns to New")
-
-// newCalls creates the Calls of a server that has no id and knows no members yet.
-func newCalls() *members.Calls { return members.New(members.Options{}) }
 
 // startMembership handles join and leave requests and starts the membership reconciler if it is needed.
 func (s *Server) startMembership(*command.Environment) (p feature.Parts, _ error) {

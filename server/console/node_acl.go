@@ -168,14 +168,11 @@ func (s *Service) hashed(user, password string) (messages.Identity, error) {
 // permsOf parses permission letters.
 func permsOf(letters string) (p messages.Perm, err error) {
 	for _, l := range letters {
-		bit := messages.Perm(1)
-		for bit <= messages.PermAll && bit.String() != string(l) {
-			bit <<= 1
-		}
-		if bit > messages.PermAll {
+		bit := strings.IndexRune("rwcda", l) // in the order of the permission bits
+		if bit < 0 {
 			return 0, badRequest("invalid ACL permission %q: use c, d, r, w or a", l)
 		}
-		p |= bit
+		p |= 1 << bit
 	}
 	return p, nil
 }
