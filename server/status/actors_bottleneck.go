@@ -128,6 +128,10 @@ func (w actorWindow) slowDisk(n *ActorNode) *suspect {
 // slowStage checks a stage. While the loop is saturated, items that a stage has released wait for the loop and still count as held.
 func (w actorWindow) slowStage(n *ActorNode, saturated bool) *suspect {
 	s, work := w.last().stage(n.ID), w.stageWork(n.ID)
+	held := w.stalled(func(then *actorSample) bool { // the stage has had an item all along, but no new one
+		t := then.stage(n.ID)
+		return t.shown == s.shown && s.load.HeldUs-t.load.HeldUs >= (w.last().us-then.us)*99/100
+	})
 	var found *suspect
 	switch {
 	case s.State == stageStuck:
@@ -141,6 +145,8 @@ func (w actorWindow) slowStage(n *ActorNode, saturated bool) *suspect {
 	case slow(work.call, busyCall, work.inCalls, work.calls) && work.call >= work.hold:
 		found = newSuspect(rankDelay, work.call, n.ID, "stage", "The stage %s takes %s per call and is busy %s of the time",
 			s.ID, brief(work.call), percent(n.Busy))
+	case held > 0 && !saturated:
+		found = newSuspect(rankDelay, held, n.ID, "stage", "The stage %s has held an item for at least %s", s.ID, brief(held))
 	case slow(work.hold, busyDelay, work.holding, work.items) && !saturated:
 		found = newSuspect(rankDelay, work.hold, n.ID, "stage", "The stage %s holds each item for %s and is busy %s of the time",
 			s.ID, brief(work.hold), percent(n.Busy))

@@ -21,6 +21,8 @@ const (
 	minWindow, fullWindow = time.Second, 5 * time.Second
 	// sampleSpacing is the minimum time between two stored samples. It bounds their number.
 	sampleSpacing = 250 * time.Millisecond
+	// maxGap is the longest time between two samples that may end a window. A stall that begins between them shows in only one.
+	maxGap = 2500 * time.Millisecond
 )
 
 // total is the sum and the number of the values in a summary.
@@ -114,11 +116,12 @@ func (c *Collector) measureActors(ctx context.Context, maxAge time.Duration) (ac
 	for {
 		w := actorWindow(c.actorSamples.add(c.sampleActors))
 		w = slices.DeleteFunc(w, func(s *actorSample) bool { return s.us < from })
-		if w.length() >= minWindow {
+		wait := w.missing(maxAge)
+		if wait <= 0 {
 			return w, nil
 		}
 		due := make(chan struct{})
-		timer := c.env.Runtime.Clock.After(minWindow-w.length(), func() { close(due) })
+		timer := c.env.Runtime.Clock.After(wait, func() { close(due) })
 		select {
 		case <-due:
 		case <-ctx.Done():
@@ -219,6 +222,15 @@ func (w actorWindow) first() *actorSample { return w[0] }
 func (w actorWindow) last() *actorSample  { return w[len(w)-1] }
 
 func (w actorWindow) length() time.Duration { return micros(w.last().us - w.first().us) }
+
+// missing returns how much longer the window must get. Only a caller that asks about a past period accepts one that ends with a gap.
+func (w actorWindow) missing(maxAge time.Duration) time.Duration {
+	from := len(w) - 1
+	for from > 0 && (maxAge != anyAge || micros(w[from].us-w[from-1].us) <= maxGap) {
+		from--
+	}
+	return minWindow - w[from:].length()
+}
 
 func micros(n int64) time.Duration { return time.Duration(n) * time.Microsecond }
 

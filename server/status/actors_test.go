@@ -3,6 +3,7 @@ package status
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -65,6 +66,9 @@ func TestBottleneck(t *testing.T) {
 		{"a stage holds items", Leader, custom.BeforeRequest, func(_, s *actorSample) {
 			s.stages[0].shown, s.stages[0].load = 100, custom.Load{HeldUs: 3e6, ItemUs: 3e6}
 		}, "stage-x stage The stage x holds each item for 30 ms"},
+		{"a stage never releases an item", Leader, custom.BeforeRequest, func(_, s *actorSample) {
+			s.stages[0].load = custom.Load{HeldUs: 5e6, ItemUs: 5e6}
+		}, "stage-x stage The stage x has held an item for at least 5.0 s"},
 		{"a stage got stuck before the first request", Leader, custom.BeforePrep, func(_, s *actorSample) { s.stages[0].load.InCallUs = 9e6 },
 			"stage-x stuck The stage x has been stuck in one call for 9.0 s"},
 		{"a slow disk outweighs a stage", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(40, 0, 80, 1, 1); calls(s, 40, 25) },
@@ -156,5 +160,29 @@ func TestSamplesAreBoundedAndExpire(t *testing.T) {
 	}
 	if w = at(60e6 + inspectFor.Microseconds()); len(w) != 1 {
 		t.Errorf("%d samples remain after the inspection has ended", len(w))
+	}
+}
+
+func TestWindowEndsWithSamplesThatCanShowAStall(t *testing.T) {
+	for _, c := range []struct {
+		ms     []int64
+		maxAge time.Duration
+		want   time.Duration
+	}{
+		{[]int64{0}, anyAge, time.Second},
+		{[]int64{0, 400}, anyAge, 600 * time.Millisecond},
+		{[]int64{0, 2000, 4000}, anyAge, 0},
+		{[]int64{0, 7000}, anyAge, time.Second},
+		{[]int64{0, 7000, 7400}, anyAge, 600 * time.Millisecond}, // another caller has just asked
+		{[]int64{0, 7000, 8000}, anyAge, 0},
+		{[]int64{0, 7000}, 8 * time.Second, 0}, // a benchmark asks for the period that has just ended
+	} {
+		var w actorWindow
+		for _, ms := range c.ms {
+			w = append(w, &actorSample{us: ms * 1000})
+		}
+		if got := max(w.missing(c.maxAge), 0); got != c.want {
+			t.Errorf("samples at %v ms: %v are missing, want %v", c.ms, got, c.want)
+		}
 	}
 }
