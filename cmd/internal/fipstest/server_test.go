@@ -9,9 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -69,6 +71,22 @@ func TestPasswordLoginsFail(t *testing.T) {
 	must(t, err)
 	if got, _, err := c.ACL(t.Context(), "/old"); err != nil || got[1].ID.ID != "super:x" {
 		t.Errorf("got the ACL %v, %v", got, err)
+	}
+}
+
+func TestMembersThatRefuseStoredUsersSaySo(t *testing.T) {
+	slowtest.Mark(t)
+	var text []byte
+	var err error
+	fips140.WithoutEnforcement(func() { text, err = users.Initial("admin", "secret") })
+	must(t, err)
+	file := filepath.Join(t.TempDir(), "users")
+	must(t, os.WriteFile(file, text, 0o600))
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("users.initialFile=" + file)})
+	for route, want := range map[string]string{"/status": "users_forbidden", "/rebalance": "it refuses stored users in " + mode} {
+		servertest.Eventually(t, route+" reports "+want, func() bool {
+			return strings.Contains(e.Leader().HTTP(http.MethodGet, route, "").Body, want)
+		})
 	}
 }
 

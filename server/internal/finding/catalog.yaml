@@ -489,6 +489,12 @@
         - code: users_unreadable
           text: it cannot read the stored users
           next: troupe help users
+    - meaning: FIPS mode forbids stored users.
+      fix: See [FIPS](security.md#fips).
+      kinds:
+        - code: users_forbidden
+          text: it refuses the logins of stored users
+          next: troupe help fips
 
 - title: Security
   rows:

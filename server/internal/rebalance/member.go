@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	"context"
+	"crypto/fips140"
 	"errors"
 	"slices"
 	"strings"
@@ -50,6 +51,9 @@ func (s *service) execute(_ context.Context, o order) (r report, err error) {
 	rt, v, self := s.env.Runtime, s.env.View(), s.env.Members.Self()
 	if v == nil || v.Role == stage.RoleReadOnly {
 		return r, errors.New("it has no leader")
+	}
+	if fips140.Enforced() && len(s.env.Auth.StoredUsers().Table().All()) > 0 { // a client that was sent here would lose its session
+		return r, errors.New("it refuses stored users in FIPS 140-only mode")
 	}
 	r.Refuses = v.Role == stage.RoleLeader && !s.env.Config.Ensemble.LeaderServes
 	ordered := map[messages.SessionID]conn{}

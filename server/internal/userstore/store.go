@@ -3,6 +3,7 @@ package userstore
 import (
 	"bytes"
 	"context"
+	"crypto/fips140"
 	"fmt"
 	"slices"
 	"sync"
@@ -165,6 +166,9 @@ func (s *store) decides() bool {
 func (s *store) findings() []feature.Finding {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if fips140.Enforced() && len(s.directory.Table().All()) > 0 {
+		return []feature.Finding{{Code: "users_forbidden", Degraded: true, Text: "no stored user can log in: FIPS 140-only mode forbids MD5"}}
+	}
 	if s.invalid == nil {
 		return nil
 	}
