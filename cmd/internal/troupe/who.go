@@ -20,10 +20,10 @@ func newWhoCommand() *cobra.Command {
 }
 
 func newTopCommand() *cobra.Command {
-	cmd := fromShell("top")
+	cmd := fromShell("top", "-strict")
 	cmd.Use = "top [PATH] [flags]"
 	cmd.Short = "List the busiest clients or subtrees"
-	cmd.Long = "Lists the busiest clients of all members, like top, or with --group path the busiest subtrees below a path. On a\n" +
+	cmd.Long = "Lists the busiest clients of all members, or with --group path the busiest subtrees below a path. On a\n" +
 		"terminal, it refreshes until q or Ctrl-C. `troupe who` explains a client, and `troupe limit` slows it down."
 	cmd.Example = "  troupe top\n  troupe top --by watches --group address\n  troupe top --group path /app"
 	return cmd
@@ -40,8 +40,8 @@ func fromShell(words ...string) *cobra.Command {
 			cmd.Flags().String(o.Name, "", strings.ReplaceAll(o.About, " -", " --"))
 		}
 	}
-	for _, name := range strings.Fields("all timeout waitforconnection readonly quiet verbose fail-fast list-profiles") {
-		_ = cmd.Flags().MarkHidden(name) // only who has the first
+	for _, name := range strings.Fields("all strict timeout waitforconnection readonly quiet verbose fail-fast list-profiles") {
+		_ = cmd.Flags().MarkHidden(name) // only who has the first, and only top the second
 	}
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

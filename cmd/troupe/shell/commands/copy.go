@@ -15,8 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-var skipOption = Option{"skip", "", "allow the new path to exist and add only the missing nodes, for example to resume after an " +
-	"interruption"}
+var skipOption = Option{"skip", "", "add only the missing nodes if the new path exists, for example after an interruption"}
 
 func copyCommand() *Command {
 	return &Command{

@@ -25,7 +25,7 @@ func duCommand() *Command {
 		About:   "prints the largest subtrees and the nodes with the most children, as counted by the server",
 		Example: "du /services -n 5",
 		Options: []Option{
-			{"d", "depth", "list subtrees at most this many levels below the path; by default, list subtrees at any depth, but omit a subtree if " +
+			{"d", "depth", "list subtrees at most this many levels below the path; by default, at any depth, but omit a subtree if " +
 				"one of its descendants holds most of its data"},
 			{"n", "number", "number of entries in each list (default 10)"}, {"b", "", "print exact sizes in bytes"},
 			{"against", "file", "show the growth since this backup, largest first"},

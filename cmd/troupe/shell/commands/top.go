@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -30,6 +31,7 @@ func topCommand() *Command {
 			{"group", "what", "group by address, user, tls or path, largest group first"},
 			{"depth", "levels", "with -group path, how many levels below the path to show (default 2, at most 10)"},
 			{"n", "number", "number of rows (default 20)"},
+			{"strict", "", "fail if no member lists its clients"},
 		},
 		Local: true, // it needs no session, so it also works from a machine that is at its connection limit
 		Run:   runTop,
@@ -66,10 +68,16 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 	if err := server.callPath(ctx, http.MethodGet, "/sessions", query, &first); err != nil {
 		return err
 	}
-	return env.refresh(ctx, topFirstInterval, topInterval, func(erase func()) error {
+	var last clients.List
+	err = env.refresh(ctx, topFirstInterval, topInterval, func(erase func()) (err error) {
 		erase()
-		return env.showClients(ctx, server, query)
+		last, err = env.showClients(ctx, server, query)
+		return err
 	})
+	if err == nil && a.has("strict") && len(last.Missing) > 0 && last.Sessions+last.Connections == 0 {
+		return errors.New("no member has listed its clients")
+	}
+	return err
 }
 
 // refresh calls show after the first delay. On a terminal it repeats that until the user quits, and erase clears the screen.
@@ -173,11 +181,11 @@ func latencyText(us int64) string {
 	return fmt.Sprintf("%.1f ms", float64(us)/1000)
 }
 
-// showClients prints the clients that match a query. Its filter must be a whole user or address.
-func (env *Env) showClients(ctx context.Context, server admin, query url.Values) error {
+// showClients prints and returns the clients that match a query. Its filter must be a whole user or address.
+func (env *Env) showClients(ctx context.Context, server admin, query url.Values) (clients.List, error) {
 	var l clientsJSON
 	if err := server.callPath(ctx, http.MethodGet, "/sessions", query, &l.List); err != nil {
-		return err
+		return l.List, err
 	}
 	env.warnMissing(l.Missing)
 	complete := len(l.Missing) == 0 && l.Matching <= len(l.Clients)
@@ -188,7 +196,7 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		l.Clients = slices.DeleteFunc(l.Clients, func(c clients.Client) bool { return !hasName(&c, name) })
 		l.Matching = len(l.Clients)
 	}
-	return env.Show(struct {
+	return l.List, env.Show(struct {
 		clientsJSON
 		pastJSON
 	}{l, pastJSON{env.past}}, func() {
@@ -196,8 +204,12 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		case query.Get("filter") == "" && len(l.Missing) > 0 && l.Sessions == 0:
 			env.printf("the number of sessions is unknown; %s shows the state of each member\n", env.command(ctx, "status"))
 		case query.Get("filter") == "":
-			env.printf("%s, %s, %s without a client\n", messages.Plural(l.Sessions, "session"), messages.Plural(l.Connections, "connection"),
-				messages.Plural(l.Gone, "session"))
+			lacking := "a client"
+			if len(l.Missing) > 0 {
+				lacking = "a known client"
+			}
+			env.printf("%s, %s, %s without %s\n", messages.Plural(l.Sessions, "session"), messages.Plural(l.Connections, "connection"),
+				messages.Plural(l.Gone, "session"), lacking)
 		case len(l.Clients) > 0:
 		case !complete:
 			env.printf("the incomplete list has no such client; %s shows the state of each member\n", env.command(ctx, "status"))

@@ -26,8 +26,8 @@ func whoCommand() *Command {
 		Example: "who /locks/billing",
 		Options: []Option{
 			{"end", "", "end the session, or the lock holder's session, after showing the consequences"},
-			{"ended", "", "explain the sessions that have ended; the argument selects a user, an address, a lost path or a session"},
-			{"denied", "", "list the requests that failed with NoAuth; the argument selects a user, an address, a path or a session"},
+			{"ended", "", "explain the sessions that have ended; the argument selects a user, address, lost path or session"},
+			{"denied", "", "list the requests that failed with NoAuth; the argument selects a user, address, path or session"},
 			{"all", "", "also take a user or an address, and include ended sessions, denials and refusals, as troupe who does"},
 		},
 		Run: runWho,
@@ -74,7 +74,8 @@ func runWho(ctx context.Context, env *Env, a Arguments) error {
 	case a.has("all") && !a.has("end"):
 		return env.whoAll(ctx, server, subject)
 	case len(a.rest) == 0:
-		return env.showClients(ctx, server, url.Values{"by": {"ephemerals"}})
+		_, err := env.showClients(ctx, server, url.Values{"by": {"ephemerals"}})
+		return err
 	case strings.HasPrefix(subject, "0x"):
 		return env.whoSession(ctx, server, subject, a.has("end"))
 	}
@@ -260,7 +261,7 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		env.printf("session %v: %s\n", s.Client.Session, clientText(&s.Client))
 		if s.State == clients.Connected {
 			env.printf("connected for %s to server %d, %s, last %s\n", sinceMs(s.ConnectedMs), s.Member, messages.Plural(s.Requests, "request"),
-				s.LastOp)
+				cmp.Or(s.LastOp, "none"))
 		}
 		if s.Waiting > 0 {
 			env.printf("%s waiting for a reply\n", messages.Plural(s.Waiting, "request"))

@@ -123,7 +123,7 @@ func (env *Env) whoAll(ctx context.Context, server admin, subject string) error 
 		} else if subject != "" {
 			query.Set("limit", strconv.Itoa(storiesForScripts))
 		}
-		err = env.showClients(ctx, server, query)
+		_, err = env.showClients(ctx, server, query)
 	}
 	if len(env.past) == 0 || (err == nil && !env.Output.ForPeople()) {
 		return err

@@ -118,6 +118,22 @@ func TestTop(t *testing.T) {
 	}
 }
 
+func TestTopWithMembersThatDoNotList(t *testing.T) {
+	for counts, want := range map[string]string{
+		`"sessions":0`:                          "no member has listed its clients",
+		`"sessions":2,"connections":1,"gone":1`: "2 sessions, 1 connection, 1 session without a known client",
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{%s,"missing":[{"member":2,"problem":"no response"}]}`, counts)
+		}))
+		h := &cliHarness{t: t}
+		h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Warn: func(string) {}}
+		h.expect("top -strict", want)
+		h.expect("top", "")
+		server.Close()
+	}
+}
+
 // TestSessionRoutesUnsupported checks the error for an admin server that lacks the session and lock routes.
 func TestSessionRoutesUnsupported(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
