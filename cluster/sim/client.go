@@ -16,6 +16,7 @@ import (
 type client struct {
 	w        *World
 	name     string
+	serial   int
 	host     *clustertest.Host
 	session  messages.SessionID
 	password []byte
@@ -90,7 +91,7 @@ const (
 // newClient makes a client that connects to a server of its choice, or to always the same one.
 func (w *World) newClient(always *server) *client {
 	w.clientSerial++
-	c := &client{w: w, name: fmt.Sprintf("c%d", w.clientSerial), always: always, timeout: w.plan.sessionTimeout()}
+	c := &client{w: w, serial: w.clientSerial, name: fmt.Sprintf("c%d", w.clientSerial), always: always, timeout: w.plan.sessionTimeout()}
 	c.reads = w.clientSerial%4 == 0 || w.plan.linearizable && w.clientSerial%2 == 0
 	c.foreign = w.plan.fullAPI && w.clientSerial%3 == 0
 	c.host = w.net.Host(c.name)
@@ -238,7 +239,7 @@ func (c *client) drop() {
 }
 
 func (v *visit) received(chunk []byte, err error) {
-	if v.c.gone || v.closed {
+	if v.c.gone || v.closed || v.c.serial <= v.c.w.dismissed {
 		return
 	}
 	if len(chunk) == 0 {

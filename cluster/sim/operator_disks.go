@@ -195,5 +195,5 @@ func (w *World) dismiss() {
 			c.visit.close()
 		}
 	}
-	w.clients = nil
+	w.clients, w.dismissed = nil, w.clientSerial
 }

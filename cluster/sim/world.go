@@ -45,6 +45,7 @@ type World struct {
 	machines     int
 	serial       int
 	clientSerial int
+	dismissed    int // the clients up to this serial receive nothing, even those that are no longer in clients
 	visits       int
 
 	triggers []*trigger
