@@ -29,8 +29,14 @@ func (s *search) awaitsData(now int64) bool {
 		if s.supports(id) || servers.disputed[id] || abstains || s.suspicion.passesOver(id) {
 			return false
 		}
-		return waited < firstContactMs || (servers.up[id] && waited < dataWaitMs)
+		return waited < firstContactMs || (servers.up[id] && waited < dataWaitMs && !s.votesForEmpty(id))
 	})
+}
+
+// votesForEmpty reports whether a voter prefers an empty candidate in this round, as it may if it suspects ours. It then has no data.
+func (s *search) votesForEmpty(id messages.ServerID) bool {
+	n := s.servers.heard[id]
+	return n != nil && n.State == messages.Looking && n.Round == s.outbox.round && n.Vote.Leader != 0 && isEmpty(n.Vote)
 }
 
 // isEmpty reports whether the candidate of a vote has no data.

@@ -73,11 +73,12 @@ func TestEmptyFirstLeaderWaitsOnlyForAPossibleVote(t *testing.T) {
 		disputed, leads bool
 		waits           bool
 	}{
-		"it is loading its data":      {second: withMembers(abstention(2), 10, ""), waits: true},
-		"it has not seen this round":  {second: notification(2, messages.Looking, 0, 2, 0, 0), waits: true},
-		"it is disputed":              {disputed: true},
-		"the candidate has an epoch":  {epoch: 1},
-		"the candidate leads already": {leads: true},
+		"it is loading its data":       {second: withMembers(abstention(2), 10, ""), waits: true},
+		"it has not seen this round":   {second: notification(2, messages.Looking, 0, 2, 0, 0), waits: true},
+		"it votes for an empty server": {second: notification(2, messages.Looking, 1, 2, 0, 0)},
+		"it is disputed":               {disputed: true},
+		"the candidate has an epoch":   {epoch: 1},
+		"the candidate leads already":  {leads: true},
 	} {
 		e := linked(majorityOf(1, 2, 3))
 		e.settings.bootstrap = true

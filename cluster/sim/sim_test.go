@@ -115,6 +115,14 @@ func TestNewMembersOfAnEditedListSurviveAPowerFailure(t *testing.T) {
 	}
 }
 
+// In this run, the first term of five empty servers fails, and they disagree about whom to suspect.
+func TestBootstrapContinuesAfterAFailedFirstTerm(t *testing.T) {
+	slowtest.Mark(t)
+	if r := sim.Run(sim.Placed(sim.WithProcedures(sim.Options{Seed: 9001652}), true)); r.Property != "" {
+		report(t, &r)
+	}
+}
+
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {
