@@ -195,5 +195,6 @@ func (w *World) dismiss() {
 			c.visit.close()
 		}
 	}
-	w.clients, w.dismissed = nil, w.clientSerial
+	w.clients = nil
+	w.dismissed = w.clientSerial
 }

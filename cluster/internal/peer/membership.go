@@ -44,7 +44,8 @@ func (ms *membership) store(done func(error)) {
 		return
 	}
 	ms.m.onDisk(WriteMembership{ms.Kept()}, func(outcome Done) {
-		ms.recorded, ms.unsaved = true, outcome.Err != nil
+		ms.recorded = true
+		ms.unsaved = outcome.Err != nil
 		done(outcome.Err)
 	})
 }

@@ -86,7 +86,8 @@ func (ms *membership) storeServedList() {
 		return
 	}
 	if ms.choice == editedList {
-		ms.choice, ms.unsaved = unchangedList, true
+		ms.choice = unchangedList
+		ms.unsaved = true
 	}
 	if logged, err := messages.ParseMembership(ms.inHistory()); ms.unsaved || (err == nil && logged.Version != 0) {
 		ms.record(ms.logFailure)
