@@ -31,7 +31,7 @@ ClickHouse, local sessions and timeouts below 6 s are always skipped. All voters
 if a client does not reconnect, or a member ends up over 10% from the mean.`
 
 const (
-	// maxFutile is the number of clients that may return to full members in a row before the command gives up.
+	// maxFutile is the number of clients that may return to full members in a row, or of steps without effect, before the command gives up.
 	maxFutile = 30
 	// A step waits up to 45 s for its clients.
 	stepTimeout, surveyTimeout = time.Minute, 15 * time.Second
@@ -147,7 +147,7 @@ func (r *result) survey(ctx context.Context, e *admincall.Ensemble, query url.Va
 func (r *result) move(interrupt context.Context, e *admincall.Ensemble, query url.Values, rate int) error {
 	ctx, counted := context.WithoutCancel(interrupt), maps.Clone(query)
 	counted.Set("count", fmt.Sprint(rate))
-	for futile := 0; r.Moves > 0 && futile < maxFutile; {
+	for futile, fewest := 0, r.Moves; r.Moves > 0 && futile < maxFutile; {
 		if interrupt.Err() != nil {
 			return operate.Interrupted
 		}
@@ -164,9 +164,10 @@ func (r *result) move(interrupt context.Context, e *admincall.Ensemble, query ur
 		if err != nil {
 			return err
 		}
-		futile += max(step.Returned, 1) // a client that has replaced its session is in neither count
-		if step.Moved > 0 {
+		futile += max(step.Returned, 1) // a client that has closed its session is in neither count
+		if step.Moved > 0 || r.Moves < fewest {
 			futile = 0
+			fewest = min(fewest, r.Moves)
 		}
 		fmt.Fprintf(e.Command.ErrOrStderr(), "%d moved, about %d to go: %s\n", r.Moved, r.Moves, r.spread())
 	}
