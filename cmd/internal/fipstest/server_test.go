@@ -82,8 +82,8 @@ func TestMembersThatRefuseStoredUsersSaySo(t *testing.T) {
 	must(t, err)
 	file := filepath.Join(t.TempDir(), "users")
 	must(t, os.WriteFile(file, text, 0o600))
-	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("users.initialFile=" + file)})
-	for route, want := range map[string]string{"/status": "users_forbidden", "/rebalance": "it refuses stored users in " + mode} {
+	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("users.initialFile=" + file)})
+	for route, want := range map[string]string{"/status": "users_forbidden", "/rebalance": "server 4 refuses stored users in " + mode} {
 		servertest.Eventually(t, route+" reports "+want, func() bool {
 			return strings.Contains(e.Leader().HTTP(http.MethodGet, route, "").Body, want)
 		})

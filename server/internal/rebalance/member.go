@@ -43,6 +43,7 @@ type order struct {
 // report is the result of callMember.
 type report struct {
 	Refuses bool // the member is a leader with leaderServes=no
+	NoUsers bool // it refuses the logins of stored users, so a client that reaches it loses its session
 	Conns   []conn
 }
 
@@ -52,9 +53,7 @@ func (s *service) execute(_ context.Context, o order) (r report, err error) {
 	if v == nil || v.Role == stage.RoleReadOnly {
 		return r, errors.New("it has no leader")
 	}
-	if fips140.Enforced() && len(s.env.Auth.StoredUsers().Table().All()) > 0 { // a client that was sent here would lose its session
-		return r, errors.New("it refuses stored users in FIPS 140-only mode")
-	}
+	r.NoUsers = fips140.Enforced() && len(s.env.Auth.StoredUsers().Table().All()) > 0
 	r.Refuses = v.Role == stage.RoleLeader && !s.env.Config.Ensemble.LeaderServes
 	ordered := map[messages.SessionID]conn{}
 	for _, c := range o.Conns {

@@ -34,6 +34,8 @@ func (s *service) send(o order) (conns []conn, loads []*load, err error) {
 		conns = append(conns, a.Value.Conns...)
 		m, listed := s.env.Members.Members().Member(a.ID)
 		switch {
+		case a.Value.NoUsers && !a.Value.Refuses: // clients may also list an observer
+			err = errors.Join(err, fmt.Errorf("server %d refuses stored users in FIPS 140-only mode: see troupe help fips", a.ID))
 		case !listed || a.Value.Refuses || (m.Role != messages.Participant && !o.Observers):
 		case a.Err != nil:
 			err = errors.Join(err, fmt.Errorf("no report from server %d (see troupe status): %s", a.ID, members.Problem(a.Err, callTimeout)))
