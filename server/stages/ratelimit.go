@@ -39,7 +39,7 @@ func RateLimit() custom.Spec {
 			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Whether to limit only writes."},
 			{Name: "node", Kind: custom.KeyPath, Default: "",
 				Help: "A znode with lines of name=rate or name=rate,burst. The name * matches all other tenants. Changes apply within a second. " +
-					"An invalid line keeps its name's previous limit. Restrict the ACL."},
+					"Invalid lines keep the previous limits. Restrict the znode's ACL."},
 		},
 		Filter: rateLimitFilter,
 		New:    func(env *custom.Env) (custom.Stage, error) { return newRateLimit(env) },

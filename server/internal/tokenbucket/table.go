@@ -14,13 +14,14 @@ import (
 var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d\b|(^|[ ,])[1-9]\d{0,2}\.\d{3}\b`)
 
 // severalLimits matches a line such as "red=5 blue=5", but not the subject of a certificate, as in "CN=1 north=5".
-var severalLimits = regexp.MustCompile(`^[^=]*[^=A-Z\s]\s*=\s*[\d.]+([\s,;][^=]+=[\d.,\s]+)+$`)
+var severalLimits = regexp.MustCompile(`^[^=]*[^=A-Z\s:][A-Z]*\s*=\s*[\d.]+([\s,;|\\][^=]+=[\d.,\s]+)+$`)
 
 // ParseTable reads lines of the form name=rate or name=rate,burst; # begins a comment. An invalid line keeps the previous limit of its
 // name. If it has no such name, it may mean any, so it keeps all previous limits that no valid line replaces. The other results are the
 // numbers of the first invalid line and of the first with a likely thousands separator, or 0.
 func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit, invalid, grouped int) {
-	valid, keepAll := map[string]Limit{}, false
+	valid := map[string]Limit{}
+	keepAll := false
 	limits = map[string]Limit{}
 	for n, line := range properties.Lines(text) {
 		line = strings.TrimSpace(line)
@@ -28,7 +29,8 @@ func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit
 			continue
 		}
 		at := strings.LastIndexByte(line, '=') // a hash or a certificate's subject may contain "="
-		name, numbers := strings.TrimSpace(line[:max(at, 0)]), strings.TrimSpace(line[at+1:])
+		name := strings.TrimSpace(line[:max(at, 0)])
+		numbers := strings.TrimSpace(line[at+1:])
 		first, second, two := strings.Cut(numbers, ",")
 		rate, wrong := strconv.ParseFloat(strings.TrimSpace(first), 64)
 		burst := 0.0
