@@ -21,6 +21,9 @@ type List struct {
 	Sessions    int       `json:"sessions"`
 	Gone        int       `json:"gone"` // sessions in the state Gone or Unknown
 	Missing     []Missing `json:"missing"`
+
+	// Uncounted is true if the responding member does not serve, so that Sessions and Gone are unknown.
+	Uncounted bool `json:"uncounted,omitempty"`
 }
 
 // memberList is one member's report on its own connections.
@@ -70,6 +73,7 @@ func (l *List) unserved(s *Service, q *Query, served map[messages.SessionID]bool
 	v := s.o.View()
 	if v == nil {
 		l.Missing = append(l.Missing, Missing{Member: s.o.Members.Self(), Problem: ErrNotServing.Error()})
+		l.Uncounted = true
 		return
 	}
 	state := Gone

@@ -31,7 +31,7 @@ const (
 )
 
 // ActorsOf returns the actors of a member, without the node names that the caller in ctx may not see. The member is a server id, or "self"
-// or empty for this server. The first request takes a second, because the member measures only while requests keep arriving.
+// or empty for this server. It takes a second unless another request has just arrived, because the member measures only then.
 //
 // The error reports an invalid member argument. If the member does not respond, the result has a Problem instead.
 func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error) {

@@ -31,7 +31,7 @@ func topCommand() *Command {
 			{"group", "what", "group by address, user, tls or path, largest group first"},
 			{"depth", "levels", "with -group path, how many levels below the path to show (default 2, at most 10)"},
 			{"n", "number", "number of rows (default 20)"},
-			{"strict", "", "fail if no member lists its clients"},
+			{"strict", "", "fail if the member has no leader"},
 		},
 		Local: true, // it needs no session, so it also works from a machine that is at its connection limit
 		Run:   runTop,
@@ -74,8 +74,8 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 		last, err = env.showClients(ctx, server, query)
 		return err
 	})
-	if err == nil && a.has("strict") && len(last.Missing) > 0 && last.Sessions+last.Connections == 0 {
-		return errors.New("no member has listed its clients")
+	if err == nil && a.has("strict") && last.Uncounted {
+		return errors.New("cannot list the sessions: the member has no leader")
 	}
 	return err
 }
@@ -201,7 +201,7 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		pastJSON
 	}{l, pastJSON{env.past}}, func() {
 		switch {
-		case query.Get("filter") == "" && len(l.Missing) > 0 && l.Sessions == 0:
+		case query.Get("filter") == "" && len(l.Missing) > 0 && l.Sessions == 0: // release 0.6 does not set Uncounted
 			env.printf("the number of sessions is unknown; %s shows the state of each member\n", env.command(ctx, "status"))
 		case query.Get("filter") == "":
 			lacking := "a client"

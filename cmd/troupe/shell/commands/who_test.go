@@ -120,7 +120,8 @@ func TestTop(t *testing.T) {
 
 func TestTopWithMembersThatDoNotList(t *testing.T) {
 	for counts, want := range map[string]string{
-		`"sessions":0`:                          "no member has listed its clients",
+		`"sessions":0`:                          "the number of sessions is unknown",
+		`"uncounted":true`:                      "error: cannot list the sessions",
 		`"sessions":2,"connections":1,"gone":1`: "2 sessions, 1 connection, 1 session without a known client",
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -129,6 +130,9 @@ func TestTopWithMembersThatDoNotList(t *testing.T) {
 		h := &cliHarness{t: t}
 		h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Warn: func(string) {}}
 		h.expect("top -strict", want)
+		if !strings.Contains(counts, "uncounted") {
+			h.expect("top -strict", "")
+		}
 		h.expect("top", "")
 		server.Close()
 	}
