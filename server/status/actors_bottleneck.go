@@ -67,7 +67,13 @@ func percent(share float64) string { return fmt.Sprintf("%.0f%%", share*100) }
 
 // bottleneck returns the node that delays requests the most, or nil.
 func (w actorWindow) bottleneck(nodes []ActorNode) *Bottleneck {
-	if !w.last().serving {
+	switch now := w.last(); {
+	case now.lapsed && now.leader == now.self:
+		return &Bottleneck{Node: nodeLeader, Cause: "followers", Reason: "Clients wait, because this leader has lost contact with a quorum."}
+	case now.lapsed && now.leader != 0:
+		reason := fmt.Sprintf("Clients wait, because the leader, server %d, has lost contact with a quorum.", now.leader)
+		return &Bottleneck{Node: nodeLearner, Cause: "leader", Reason: reason, Member: now.leader}
+	case !now.serving:
 		return nil
 	}
 	loop := w.saturatedLoop(nodes)

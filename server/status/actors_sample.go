@@ -51,6 +51,7 @@ type actorSample struct {
 	us      int64 // monotonic microseconds
 	state   State
 	serving bool
+	lapsed  bool // see Facts.LeaseLapsed
 	self    messages.ServerID
 	leader  messages.ServerID
 	leading zab.LeaderStatus
@@ -140,6 +141,7 @@ func (c *Collector) sampleActors() *actorSample {
 	}
 	if e, ok := c.env.Ensemble(); ok {
 		s.self, s.leader, s.leading = e.ID, e.Leader, e.LeaderStatus
+		s.lapsed = e.LeaseLapsed
 	}
 	for i := range s.tree {
 		if a := &s.tree[i]; strings.HasPrefix(a.Kind, wrapperPrefix) { // a background task, which must not be mistaken for a stage

@@ -36,6 +36,11 @@ func (s *actorSample) set(id string, busyMs int64, working int) {
 	s.actors[id] = a
 }
 
+func (s *actorSample) loseLease() {
+	s.serving = false
+	s.lapsed = true
+}
+
 // write records n sequential writes. The arguments are the milliseconds before the broadcast, and then for each of the three servers.
 func (s *actorSample) write(n, before, own, second, third int64) {
 	s.fsync, s.logged = total{n * own * 1000, n}, total{n * own * 1000, n}
@@ -81,6 +86,10 @@ func TestBottleneck(t *testing.T) {
 			"learnerhandler-2 followers Writes wait for slow followers (servers 2, 3)"},
 		{"silent followers", Leader, custom.BeforePrep, func(a, b *actorSample) { a.leading.Proposed, b.leading.Proposed = 4, 4 },
 			"learnerhandler-2 followers Writes wait for slow followers (servers 2, 3): server 2 has acknowledged no proposal"},
+		{"a leader without a lease", Leader, custom.BeforePrep, func(_, s *actorSample) { s.loseLease() },
+			"leader followers Clients wait, because this leader has lost contact with a quorum."},
+		{"a follower without a lease", Follower, custom.BeforeRequest, func(_, s *actorSample) { s.loseLease() },
+			"learner leader Clients wait, because the leader, server 2, has lost contact with a quorum."},
 		{"a follower's own disk", Follower, custom.BeforeRequest, func(_, s *actorSample) { s.write(90, 0, 50, 0, 0); s.writes = total{9e6, 90} },
 			"sync disk"},
 		{"a follower waits for its leader", Follower, custom.BeforeRequest, func(_, s *actorSample) { s.writes = total{4e6, 80} },
