@@ -13,8 +13,8 @@ import (
 // thousands matches numbers such as 10,000, 2,500 and 10.000, but not a plausible rate and burst, such as 10,100 or 100,500.
 var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d\b|(^|[ ,])[1-9]\d{0,2}\.\d{3}\b`)
 
-// severalLimits matches a line such as "red=5 blue=5", but not the subject of a certificate, as in "CN=1 north=5".
-var severalLimits = regexp.MustCompile(`^[^=]*[^=A-Z\s:][A-Z]*\s*=\s*[\d.]+([\s,;|\\][^=]+=[\d.,\s]+)+$`)
+// severalLimits matches a line such as "red=5 blue=5". It also matches one with a certificate's subject, such as "CN=1 north=5".
+var severalLimits = regexp.MustCompile(`^[^=]+=\s*[\d.]+([\s,;|\\][^=]+=[\d.,\s]+)+$`)
 
 // ParseTable reads lines of the form name=rate or name=rate,burst; # begins a comment. An invalid line keeps the previous limit of its
 // name. If it has no such name, it may mean any, so it keeps all previous limits that no valid line replaces. The other results are the
@@ -37,7 +37,8 @@ func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit
 		if two && wrong == nil {
 			burst, wrong = strconv.ParseFloat(strings.TrimSpace(second), 64)
 		}
-		if at >= 0 && wrong == nil && rate >= 0 && rate <= 1e9 && burst >= 0 && burst <= 1e9 && !severalLimits.MatchString(line) {
+		several := severalLimits.MatchString(line) && !strings.Contains(name, "CN=")
+		if at >= 0 && wrong == nil && rate >= 0 && rate <= 1e9 && burst >= 0 && burst <= 1e9 && !several {
 			valid[name] = NewLimit(rate, burst)
 			if grouped == 0 && thousands.MatchString(numbers) {
 				grouped = n + 1

@@ -33,7 +33,7 @@ func TestInvalidLineWithoutAKnownNameKeepsAllPreviousLimits(t *testing.T) {
 	for _, line := range []string{
 		"red", "red 20", "red: 20", "red5", "red=x=y", "- red: 5", `{"red": 5, "blue": 6}`, "red: 5, blue: 6", "red=5;blue=6;",
 		"red=5 blue=5", "red=5,blue=5", "red = 5; blue = 5", "red=5,10, blue=5", "red=0.5\t*=5", "red=5 a=5,9 b=5",
-		`red=5\nblue=5`, "teamA=5 teamB=5", "red=5|blue=5",
+		`red=5\nblue=5`, "teamA=5 teamB=5", "RED=5 BLUE=5", "red=5|blue=5",
 	} {
 		limits, invalid, _ := ParseTable("changed=2\n"+line, previous)
 		if want := (map[string]Limit{"red": {1, 1}, "blue": {1, 1}, "changed": {2, 2}}); invalid != 2 || !maps.Equal(limits, want) {
