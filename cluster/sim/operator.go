@@ -211,7 +211,8 @@ func (o *operator) settle() {
 	o.heal()
 	o.waitFor("all machines serve and vote", func() bool {
 		voters := o.members().Voters()
-		return !slices.ContainsFunc(o.servers, func(s *server) bool {
+		// Followers still serve for a moment after their leader has been switched off, and may not know its last change of the members.
+		return o.leader() != nil && !slices.ContainsFunc(o.servers, func(s *server) bool {
 			configured, _ := o.membership.Member(s.id)
 			return !s.serving() || !slices.Contains(voters, s.id) && configured.Role != messages.Observer
 		})
