@@ -37,7 +37,7 @@ func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit
 		if two && wrong == nil {
 			burst, wrong = strconv.ParseFloat(strings.TrimSpace(second), 64)
 		}
-		several := severalLimits.MatchString(line) && !strings.Contains(name, "CN=")
+		several := severalLimits.MatchString(line) && !strings.HasPrefix(name, "x509:") && !strings.HasPrefix(name, "CN=")
 		if at >= 0 && wrong == nil && rate >= 0 && rate <= 1e9 && burst >= 0 && burst <= 1e9 && !several {
 			valid[name] = NewLimit(rate, burst)
 			if grouped == 0 && thousands.MatchString(numbers) {

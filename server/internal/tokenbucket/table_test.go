@@ -43,7 +43,7 @@ func TestInvalidLineWithoutAKnownNameKeepsAllPreviousLimits(t *testing.T) {
 }
 
 func TestNamesWithAnEqualsSign(t *testing.T) {
-	for _, name := range []string{"CN=1 north", "x509:CN=7,OU=a", "x509:CN=1 north", "cn=7,ou=a", "digest:ann:aGFzaA=="} {
+	for _, name := range []string{"CN=1 north", "x509:CN=7,OU=a", "x509:OU=1 north", "cn=7,ou=a", "digest:ann:aGFzaA=="} {
 		if limits, invalid, _ := ParseTable(name+"=5", nil); invalid != 0 || limits[name] != (Limit{5, 5}) {
 			t.Errorf("%q: got %v and the invalid line %d", name, limits, invalid)
 		}
