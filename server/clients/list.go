@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/final"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -22,7 +23,7 @@ type List struct {
 	Gone        int       `json:"gone"` // sessions in the state Gone or Unknown
 	Missing     []Missing `json:"missing"`
 
-	// Uncounted is true if the responding member does not serve, so that Sessions and Gone are unknown.
+	// Uncounted is true if the responding member does not serve or is read-only, so that Sessions and Gone are unknown or outdated.
 	Uncounted bool `json:"uncounted,omitempty"`
 }
 
@@ -71,9 +72,9 @@ func (s *Service) List(ctx context.Context, q Query) (*List, error) {
 // unserved adds the sessions that are not connected to any member.
 func (l *List) unserved(s *Service, q *Query, served map[messages.SessionID]bool) {
 	v := s.o.View()
+	l.Uncounted = v == nil || v.Role == stage.RoleReadOnly
 	if v == nil {
 		l.Missing = append(l.Missing, Missing{Member: s.o.Members.Self(), Problem: ErrNotServing.Error()})
-		l.Uncounted = true
 		return
 	}
 	state := Gone

@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
@@ -93,4 +94,20 @@ func TestReadOnlyMemberSurvivesAFailingStage(t *testing.T) {
 	}
 	e.Members[1].Start()
 	e.Leader()
+}
+
+func TestSessionsAreUncountedWithoutAQuorum(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("readonlymode.enabled=true")})
+	m := e.Leader()
+	uncounted := func() bool { return strings.Contains(m.HTTP("GET", "/sessions", "").Body, "uncounted") }
+	others := e.Running(m)
+	others[0].Stop()
+	if uncounted() {
+		t.Error("the sessions are uncounted, although a quorum serves")
+	}
+	others[1].Stop()
+	m.AwaitMode("read-only")
+	servertest.Eventually(t, "the sessions are uncounted", uncounted)
 }

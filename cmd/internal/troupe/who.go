@@ -23,7 +23,7 @@ func newTopCommand() *cobra.Command {
 	cmd := fromShell("top", "-strict")
 	cmd.Use = "top [PATH] [flags]"
 	cmd.Short = "List the busiest clients or subtrees"
-	cmd.Long = "Lists the busiest clients of all members, or with --group path the busiest subtrees below a path. On a\n" +
+	cmd.Long = "Lists the busiest clients of all members, like top, or with --group path the busiest subtrees below a path. On a\n" +
 		"terminal, it refreshes until q or Ctrl-C. `troupe who` explains a client, and `troupe limit` slows it down."
 	cmd.Example = "  troupe top\n  troupe top --by watches --group address\n  troupe top --group path /app"
 	return cmd

@@ -31,7 +31,7 @@ func topCommand() *Command {
 			{"group", "what", "group by address, user, tls or path, largest group first"},
 			{"depth", "levels", "with -group path, how many levels below the path to show (default 2, at most 10)"},
 			{"n", "number", "number of rows (default 20)"},
-			{"strict", "", "fail if the member has no leader"},
+			{"strict", "", "fail if the sessions cannot be listed"},
 		},
 		Local: true, // it needs no session, so it also works from a machine that is at its connection limit
 		Run:   runTop,
@@ -75,7 +75,7 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 		return err
 	})
 	if err == nil && a.has("strict") && last.Uncounted {
-		return errors.New("cannot list the sessions: the member has no leader")
+		return errors.New("cannot list the sessions: the member is not in sync with a leader")
 	}
 	return err
 }

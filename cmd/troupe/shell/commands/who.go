@@ -28,7 +28,7 @@ func whoCommand() *Command {
 			{"end", "", "end the session, or the lock holder's session, after showing the consequences"},
 			{"ended", "", "explain the sessions that have ended; the argument selects a user, address, lost path or session"},
 			{"denied", "", "list the requests that failed with NoAuth; the argument selects a user, address, path or session"},
-			{"all", "", "also take a user or an address, and include ended sessions, denials and refusals, as troupe who does"},
+			{"all", "", "also take a user or address, and include ended sessions, denials and refusals, as troupe who does"},
 		},
 		Run: runWho,
 		// An explanation is most needed while the ensemble has no quorum, and cannot open a session.
