@@ -145,6 +145,9 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
+		if id := got.Header.Session; id != 0 && !messages.SessionOwner(id).IsEphemeral() {
+			t.Skip("an owner cannot represent this session, which is of server 255")
+		}
 		again, err := txn.Decode(fixturetest.Encode(&got))
 		if err != nil || !reflect.DeepEqual(again, got) {
 			t.Errorf("%v\n%+v, at first\n%+v", err, again, got)
