@@ -95,9 +95,10 @@ func (p *Processor) Resubmitted() {
 }
 
 // firstSessionID is where a server starts to count: its id is in the top byte, followed by 40 bits of its start time, so
-// that ids of different servers and runs don't collide.
+// that ids of different servers and runs don't collide. Server 255 uses 0, which no member has: an owner with the top byte 255 marks a TTL
+// node, so the session's ephemeral nodes would never be deleted.
 func firstSessionID(server messages.ServerID, startMs int64) messages.SessionID {
-	return messages.SessionID(uint64(startMs)<<24>>8 | uint64(server)<<56)
+	return messages.SessionID(uint64(startMs)<<24>>8 | uint64(server%messages.MaxServerID)<<56)
 }
 
 // Requests takes a batch of one connection's requests, and drops it when the connection has lost its session.
