@@ -25,7 +25,7 @@ type Options struct {
 	PurgeInterval time.Duration
 	FsyncWarning  time.Duration
 	Flush         FlushOptions
-	SessionServer messages.ServerID // the top byte of session ids
+	SessionServer messages.ServerID // the top byte of session ids, except that 255 becomes 0
 	Passwords     Passwords         // password type for new sessions
 
 	// StepSize is the number of operations of a large write that a stage handles before other actors run. Zero means 512.
