@@ -40,7 +40,8 @@ func (e *entry) request() *messages.Request {
 }
 
 // abandon removes a session's entries from the wrapper. first, unless it is nil, is forwarded ahead of them. At BeforePrep, the commit
-// processor waits for each request, so the writes are forwarded as rejections. At BeforeRequest, the requests are dropped.
+// processor waits for each request, so the writes are forwarded as rejections. At BeforeRequest, the requests are dropped. A client's
+// close passes only if no request before it can have been abandoned. An expiry or a kill always passes.
 func (g *gate) abandon(ctx actor.Context, next *actor.PID, session messages.SessionID, first any, code messages.ErrCode) {
 	key := uint64(session)
 	if g.inside.has(key) {
@@ -60,18 +61,21 @@ func (g *gate) abandon(ctx actor.Context, next *actor.PID, session messages.Sess
 			g.a.core.inform(e)
 		}
 	}
-	reason, n, dropped := disconnectedReason, 0, false
+	reason := disconnectedReason
 	if code == messages.ErrSessionExpired {
 		reason = expiredReason
 	}
+	gap := first != nil // an earlier request may have been abandoned, here or, because of `first`, in a later stage
+	n := 0
 	for _, e := range out {
 		switch r := e.request(); {
-		case r != nil && r.Op == messages.OpCloseSession && !dropped:
+		case r != nil && r.Op == messages.OpCloseSession && (!gap || r.Conn == 0):
 			e.item.verdict = messages.ErrOK
 		case g.a.stage.Place == BeforeRequest && (r != nil || e.msg == nil):
-			dropped = true
+			gap = true
 			continue
 		case r != nil && r.Op.IsWrite():
+			gap = true
 			e.msg, e.item = nil, Item{request: r, verdict: code, reason: reason}
 		}
 		out[n] = e

@@ -51,10 +51,18 @@ func slowStage(id string, place custom.Place, function bool) custom.Spec {
 
 // eachSlowServer runs a test with two slow stages in a row. The client first uses the server `from`, and later the server `to`.
 func eachSlowServer(t *testing.T, test func(t *testing.T, place custom.Place, from, to *Server)) {
+	eachServer(t, slowStage, test)
+}
+
+// eachServer is like eachSlowServer, with the stages "a" and "b" from newStage.
+func eachServer(
+	t *testing.T, newStage func(id string, place custom.Place, function bool) custom.Spec,
+	test func(t *testing.T, place custom.Place, from, to *Server),
+) {
 	for _, place := range []custom.Place{custom.BeforeRequest, custom.BeforePrep} {
 		for i, route := range []string{"standalone", "standalone function", "leader", "follower", "follower to leader"} {
 			t.Run(fmt.Sprint(place, "/", route), func(t *testing.T) {
-				stages := []custom.Spec{slowStage("a", place, i == 1), slowStage("b", place, i == 1)}
+				stages := []custom.Spec{newStage("a", place, i == 1), newStage("b", place, i == 1)}
 				if i < 2 {
 					s := New(t, Options{}, stages...)
 					test(t, place, s, s)

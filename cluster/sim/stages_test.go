@@ -24,3 +24,13 @@ func TestStageAbilities(t *testing.T) {
 	r := sim.Run(o)
 	sameAgain(t, o, &r)
 }
+
+// In these runs, a stage holds writes and a close that were resubmitted after a change of leader, and the client reconnects.
+func TestACloseDoesNotOvertakeAbandonedWrites(t *testing.T) {
+	slowtest.Mark(t)
+	for _, seed := range []uint64{9000232, 9000789} {
+		if r := sim.Run(sim.Placed(sim.WithStages(sim.Options{Seed: seed}), true)); r.Property != "" {
+			report(t, &r)
+		}
+	}
+}
