@@ -48,11 +48,13 @@ type preferring struct {
 	holds      [4]func() bool // by server id: whether it postpones the transfer to server 1
 }
 
-func startPreferring(t *testing.T) *preferring {
+func startPreferring(t *testing.T) *preferring { return startWithPreference(t, "1") }
+
+func startWithPreference(t *testing.T, list string) *preferring {
 	p := &preferring{}
 	p.Ensemble = servertest.Start(t, servertest.Options{
 		Voters: 3,
-		Keys: servertest.Keys("leader.prefer=1", "tickTime=20000", "failover.leaderTimeout=0",
+		Keys: servertest.Keys("leader.prefer="+list, "tickTime=20000", "failover.leaderTimeout=0",
 			"console.write=true", "keeper.compatible=true", superDigest),
 		Change: func(m *servertest.Member, o *server.Options) {
 			o.Clock = skippingClock{o.Clock, &p.skippedUs}
@@ -168,6 +170,26 @@ func TestOperatorsSuspendThePreference(t *testing.T) {
 		c.request()
 		if leader := p.Leader(); leader == one || p.holds[leader.ID]() != c.holds {
 			t.Errorf("after %s, %v leads, and its hold is %t", c.name, leader, p.holds[leader.ID]())
+		}
+	}
+}
+
+// The preferred member may be down, or may get the key a moment later. The member that is asked need not have the key either.
+func TestMoveLeaderHoldsBeforeAPreferredMemberIsKnown(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	for _, list := range []string{"4", ""} {
+		p := startWithPreference(t, list)
+		for _, asked := range p.Members {
+			to := p.Follower()
+			p.skip(10 * time.Minute)
+			if p.holds[to.ID]() {
+				t.Fatalf("%v has a hold before the transfer", to)
+			}
+			p.ask(t, asked, http.MethodPost, fmt.Sprint("/move-leader?to=", to.ID))
+			if !p.holds[to.ID]() {
+				t.Errorf("with leader.prefer=%s, %v has no hold after a request to %v", list, to, asked)
+			}
 		}
 	}
 }

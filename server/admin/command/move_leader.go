@@ -71,6 +71,6 @@ func (env *Environment) HoldLeader(ctx context.Context, leader messages.ServerID
 	s, _ := env.Ensemble()
 	if err := prefer.Request(ctx, env.Members, s.Features, leader, d); err != nil {
 		env.Runtime.Log.Warn().Err(err).Uint8("leader", uint8(leader)).
-			Msg("failed to suspend leader.prefer on the leader, so it may transfer the leadership to a preferred member")
+			Msg("failed to suspend leader.prefer on the leader; if that key is set, the leadership may move to a preferred member")
 	}
 }

@@ -37,10 +37,6 @@ type Hold struct {
 func NewHold(calls *members.Calls, rt *engine.Runtime) *Hold {
 	h := &Hold{clock: rt.Clock}
 	jsoncall.Handle(calls, callHold, func(_ context.Context, d time.Duration) (struct{}, error) {
-		if d > AfterPlan {
-			rt.Log.Info().Str("component", "leader").Stringer("duration", d).
-				Msg("an operator has chosen this server as the leader, so leader.prefer is suspended")
-		}
 		h.extend(d)
 		return struct{}{}, nil
 	})
@@ -60,12 +56,14 @@ func (h *Hold) Active() bool {
 	return h.clock.MonoUs() < h.untilUs
 }
 
-// Request asks the leader for a hold. It makes no call unless another member is preferred and the leader is not, according to features.
-// The call continues if ctx is canceled, because a transfer has then already happened.
+// Request asks the leader for a hold. After a move it always does, because a preferred member may appear later. The request for a plan is
+// repeated, so it causes a call only while features show that another member is preferred and the leader is not. The call continues if ctx
+// is canceled, because a transfer has then already happened.
 func Request(ctx context.Context, calls *members.Calls, features []messages.FeatureEntry, leader messages.ServerID, d time.Duration) error {
 	preferred := func(e messages.FeatureEntry) bool { return e.Features&messages.FeaturePreferred != 0 }
-	if leader == 0 || !slices.ContainsFunc(features, preferred) ||
-		slices.ContainsFunc(features, func(e messages.FeatureEntry) bool { return e.Server == leader && preferred(e) }) {
+	mayTransfer := slices.ContainsFunc(features, preferred) &&
+		!slices.ContainsFunc(features, func(e messages.FeatureEntry) bool { return e.Server == leader && preferred(e) })
+	if calls == nil || leader == 0 || (d == AfterPlan && !mayTransfer) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
