@@ -252,6 +252,9 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	if n := s.voters(); n%2 == 0 && n != old.voters() {
 		b.warn("%d voters tolerate no more failures than %d: use three or five", n, n-1)
 	}
+	if s.FollowerCommit && s.voters() > 3 && old.voters() <= 3 {
+		b.warn("followerCommit has no effect with more than three voters")
+	}
 	for _, text := range b.warnings {
 		cmd.PrintErrln("warning:", text)
 	}

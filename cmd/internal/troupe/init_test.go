@@ -15,13 +15,17 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// provisionIn runs a command line in which DIR stands for dir, and checks its exit code and a part of its error.
+// provisionIn runs a command line in which DIR stands for dir, and checks its exit code and a part of its error or warning.
 func provisionIn(t *testing.T, dir, line string, code int, problem string) {
 	t.Helper()
 	args := strings.Fields(line)
 	args[slices.Index(args, "DIR")] = dir
 	r := cmdtest.RunWith(t, plain.newRoot(), execute, args...)
-	if codeOf(r.Err) != code || code != 0 && !strings.Contains(r.Err.Error(), problem) {
+	text := r.Stderr // a warning
+	if r.Err != nil {
+		text = r.Err.Error()
+	}
+	if codeOf(r.Err) != code || !strings.Contains(text, problem) {
 		t.Fatalf("%s: want exit code %d and %q, got %v", line, code, problem, r)
 	}
 }
@@ -215,4 +219,5 @@ func TestInitSetsTheKeysForZones(t *testing.T) {
 			t.Errorf("%s has\n%s", host, c.Text)
 		}
 	}
+	provisionIn(t, dir, "init zk5 zk6 --add --out DIR", 0, "no effect with more than three voters")
 }
