@@ -112,6 +112,9 @@ func healDamage(t *testing.T, rows []damageRow) {
 
 // damageRunning waits for the repair, and then shows that the files are usable by restarting the member from them.
 func (e *ensemble) damageRunning(m *servertest.Member, row damageRow) {
+	if row.kind == "endOfLog" {
+		e.awaitRecordedEnd(m)
+	}
 	repairs := m.Metrics()["repairs_total"]
 	e.damageFile(m, row)
 	servertest.Eventually(e.t, fmt.Sprintf("%v has repaired %v", m, row), func() bool {
@@ -124,6 +127,19 @@ func (e *ensemble) damageRunning(m *servertest.Member, row damageRow) {
 	if n := m.Metrics()["repairs_total"]; n != 0 {
 		e.t.Errorf("%v: the next start needed %d more repairs", row, n)
 	}
+}
+
+// awaitRecordedEnd waits until endOfLog has the member's last zxid. An update in progress would replace a damaged file without a repair.
+func (e *ensemble) awaitRecordedEnd(m *servertest.Member) {
+	servertest.Await(e.t, fmt.Sprintf("%v has recorded the end of its log", m), func() error {
+		record, _ := os.ReadFile(filepath.Join(m.DataDir(), "troupe", "endOfLog"))
+		var last uint64
+		_, err := fmt.Sscanf(zxidLine.FindString(m.Word("srvr")), "Zxid: %v", &last)
+		if err == nil && !bytes.Contains(record, fmt.Appendf(nil, " %016x ", last)) {
+			err = fmt.Errorf("the last zxid is %#x, but the record is %q", last, record)
+		}
+		return err
+	})
 }
 
 func (e *ensemble) damageFile(m *servertest.Member, row damageRow) {
