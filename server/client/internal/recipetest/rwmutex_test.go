@@ -56,6 +56,7 @@ func TestDowngradeLetsNoWaitingWriterIn(t *testing.T) {
 
 func TestDowngradeNeedsLiveWriteLock(t *testing.T) {
 	f := newFixture(t)
+	f.create(lockPath, "", client.Persistent) // a container could be deleted with the write node, and then no read node would appear
 	c := f.dial()
 	rw := recipes.NewRWMutex(c.Conn, lockPath)
 	read := f.hold(rw.RLock)
