@@ -102,7 +102,14 @@ func acceptConns(l *net.TCPListener, prepare func(*net.TCPConn) (Transport, erro
 
 func (a *tcpAcceptor) Addr() string { return a.addr }
 
-func (a *tcpAcceptor) Close() { _ = a.listener.Close() }
+// Close also shuts the socket down, so that on Linux its port is free even while another process refers to it, as lsof briefly does.
+func (a *tcpAcceptor) Close() {
+	if l, ok := a.listener.(*net.TCPListener); ok {
+		raw, _ := l.SyscallConn() // fails only for a nil listener
+		_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(descriptor(fd), syscall.SHUT_RDWR) })
+	}
+	_ = a.listener.Close()
+}
 
 // Start accepts until the listener is closed. A lack of file descriptors is temporary, so accepting is tried again after a
 // pause.
@@ -114,7 +121,7 @@ func (a *tcpAcceptor) Start(accepted func(Transport), failed func(error)) {
 			case err == nil && t == nil:
 			case err == nil:
 				accepted(t)
-			case errors.Is(err, net.ErrClosed):
+			case errors.Is(err, net.ErrClosed), errors.Is(err, syscall.EINVAL): // the second follows the shutdown in Close
 				return
 			case !acceptFailed(err, failed):
 				<-time.After(acceptRetry)

@@ -192,3 +192,21 @@ func TestLoopAcceptsAfterALackOfFiles(t *testing.T) {
 		t.Errorf("%s was accepted, want %v", s.Remote(), c.LocalAddr())
 	}
 }
+
+// A process that lists /proc/PID/fd, or a child that is being started, briefly has a reference to the socket, like the copy here.
+func TestCloseFreesThePortOfASharedSocket(t *testing.T) {
+	a, err := ListenTCPFor("a test", "127.0.0.1:0", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reference, err := a.(*tcpAcceptor).listener.(*net.TCPListener).File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reference.Close()
+	a.Close()
+	if conn, err := net.Dial("tcp", a.Addr()); err == nil {
+		_ = conn.Close()
+		t.Error("the socket is still listening")
+	}
+}
