@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -16,6 +17,7 @@ type tcpAcceptor struct {
 	addr     string
 	listener io.Closer
 	accept   func() (Transport, error) // waits for a connection; neither result: one came, but is gone already
+	closed   atomic.Bool
 }
 
 // ClientSockets says how clients' sockets are opened.
@@ -49,7 +51,7 @@ func (o ClientSockets) Listen(address string) (Acceptor, error) {
 		_ = l.Close()
 		return nil, fmt.Errorf("failed to listen on %s for clients: %w", address, err)
 	}
-	return &tcpAcceptor{addr, listener, accept}, nil
+	return &tcpAcceptor{addr: addr, listener: listener, accept: accept}, nil
 }
 
 // ListenTCPFor listens on an address for other peers than clients; whom names them in errors. prepare makes a transport of
@@ -59,7 +61,7 @@ func ListenTCPFor(whom, address string, prepare func(*net.TCPConn) (Transport, e
 	if err != nil {
 		return nil, err
 	}
-	return &tcpAcceptor{l.Addr().String(), l, acceptConns(l, prepare)}, nil
+	return &tcpAcceptor{addr: l.Addr().String(), listener: l, accept: acceptConns(l, prepare)}, nil
 }
 
 // setBacklog calls listen again, which package net has called with the system's limit.
@@ -104,7 +106,8 @@ func (a *tcpAcceptor) Addr() string { return a.addr }
 
 // Close also shuts the socket down, so that on Linux its port is free even while another process refers to it, as lsof briefly does.
 func (a *tcpAcceptor) Close() {
-	if l, ok := a.listener.(*net.TCPListener); ok {
+	a.closed.Store(true)
+	if l, ok := a.listener.(*net.TCPListener); ok { // not a file, whose socket acceptOnLoop may have taken over
 		raw, _ := l.SyscallConn() // fails only for a nil listener
 		_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(descriptor(fd), syscall.SHUT_RDWR) })
 	}
@@ -121,7 +124,7 @@ func (a *tcpAcceptor) Start(accepted func(Transport), failed func(error)) {
 			case err == nil && t == nil:
 			case err == nil:
 				accepted(t)
-			case errors.Is(err, net.ErrClosed), errors.Is(err, syscall.EINVAL): // the second follows the shutdown in Close
+			case a.closed.Load():
 				return
 			case !acceptFailed(err, failed):
 				<-time.After(acceptRetry)

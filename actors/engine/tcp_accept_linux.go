@@ -80,7 +80,7 @@ func clientOptions(fd int, keepAlive bool) error {
 
 func (a *socketAccept) next() (Transport, error) {
 	if err := a.raw.Read(a.try); err != nil {
-		return nil, net.ErrClosed // there is no deadline, so the wait was interrupted by Close; package os exports no error for that case
+		return nil, err
 	}
 	if a.err != nil {
 		return nil, a.err

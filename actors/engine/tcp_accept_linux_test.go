@@ -1,11 +1,13 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"net"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -208,5 +210,31 @@ func TestCloseFreesThePortOfASharedSocket(t *testing.T) {
 	if conn, err := net.Dial("tcp", a.Addr()); err == nil {
 		_ = conn.Close()
 		t.Error("the socket is still listening")
+	}
+}
+
+// An operator's `ss --kill` has the same effect on the socket as the shutdown here.
+func TestAShutdownWithoutCloseIsReported(t *testing.T) {
+	a, err := ListenTCPFor("a test", "127.0.0.1:0", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
+	raw, err := a.(*tcpAcceptor).listener.(*net.TCPListener).SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := raw.Control(func(fd uintptr) { _ = unix.Shutdown(int(fd), unix.SHUT_RDWR) }); err != nil {
+		t.Fatal(err)
+	}
+	ctx, fail := context.WithCancelCause(t.Context())
+	a.Start(nil, fail)
+	select {
+	case <-ctx.Done():
+		if err := context.Cause(ctx); !errors.Is(err, unix.EINVAL) {
+			t.Errorf("got %v, want %v", err, unix.EINVAL)
+		}
+	case <-time.After(time.Minute):
+		t.Error("the acceptor has not reported the failure")
 	}
 }
