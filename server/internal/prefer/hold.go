@@ -37,16 +37,12 @@ type Hold struct {
 func NewHold(calls *members.Calls, rt *engine.Runtime) *Hold {
 	h := &Hold{clock: rt.Clock}
 	jsoncall.Handle(calls, callHold, func(_ context.Context, d time.Duration) (struct{}, error) {
-		h.extend(d)
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.untilUs = max(h.untilUs, h.clock.MonoUs()+d.Microseconds())
 		return struct{}{}, nil
 	})
 	return h
-}
-
-func (h *Hold) extend(d time.Duration) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.untilUs = max(h.untilUs, h.clock.MonoUs()+d.Microseconds())
 }
 
 // Active reports whether the hold is in force.
