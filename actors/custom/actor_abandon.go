@@ -147,6 +147,7 @@ func (g *gate) abandonDisconnected(ctx actor.Context, next *actor.PID) {
 
 // stranded reports whether requests of a closed connection are waiting for the stage, and the session has none from another connection.
 // A client that has closed its session expects its earlier requests to be executed, so they stay unless the wrapper is overloaded.
+// The close of a local session never reaches BeforePrep, so its writes are abandoned there as after any disconnect.
 func (g *gate) stranded(m *messages.ConnClosed) (found bool) {
 	w := &g.a.core
 	overloaded := w.waiting() >= MostHeld || w.waitingBytes >= maxHeldBytes

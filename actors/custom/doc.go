@@ -68,9 +68,9 @@
 // restarted only after its call has returned, and an actor only while fewer than 16 earlier instances are blocked.
 //
 // The end of a session waits at most 100 ms for a stage, except at BeforeProposal. The waiting requests of a session that expires or
-// reconnects are never executed. That includes the client's closeSession, so only AfterCommit shows that a session has ended. At
-// BeforeReply, a ping waits for its connection's earlier replies, and the client disconnects if that takes two thirds of its session
-// timeout.
+// reconnects are never executed. That includes its closeSession, so only AfterCommit shows that it has ended. A local session is the
+// exception: its end has no transaction, and can precede or drop its writes at BeforePrep. At BeforeReply, a ping waits for its
+// connection's earlier replies, and the client disconnects if that takes two thirds of its session timeout.
 //
 // # Differences from the actor library
 //
