@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/go-zookeeper/zk"
 )
@@ -77,7 +76,7 @@ func TestTTL(t *testing.T) {
 	need(t, "sweep")
 	c := connect(t, sessionTimeout)
 	root := c.withRoot()
-	_, err := c.CreateTTL(root+"/t", nil, zk.FlagTTL, open, 500*time.Millisecond)
+	_, err := c.CreateTTL(root+"/t", nil, zk.FlagTTL, open, sessionTimeout)
 	fails(t, "create", err, nil)
 	_, _, gone, err := c.ExistsW(root + "/t")
 	fails(t, "exists", err, nil)

@@ -70,7 +70,8 @@ func TestBrokenConnection(t *testing.T) {
 
 func TestExpiry(t *testing.T) {
 	t.Parallel()
-	witness, c := connect(t, sessionTimeout), connect(t, time.Second)
+	witness := connect(t, sessionTimeout)
+	c := connect(t, sessionTimeout)
 	root := witness.withRoot()
 	session := c.SessionID()
 	_, err := c.Create(root+"/e", nil, zk.FlagEphemeral, open)
@@ -142,7 +143,8 @@ func TestLockExcludes(t *testing.T) {
 
 func TestLockOfADeadHolder(t *testing.T) {
 	t.Parallel()
-	heir, holder := connect(t, sessionTimeout), connect(t, time.Second)
+	heir := connect(t, sessionTimeout)
+	holder := connect(t, sessionTimeout)
 	root := heir.withRoot()
 	fails(t, "lock", zk.NewLock(holder.Conn, root+"/lock", open).Lock(), nil)
 	got := make(chan error, 1)

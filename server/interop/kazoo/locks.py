@@ -49,7 +49,7 @@ def lock_timeout_contenders_cancel():
 @test()
 def lock_passes_on_when_its_holder_dies():
     with clients() as (root, zk), Proxy(harness.MEMBER) as proxy:
-        holder = connect(proxy.address, timeout=1)
+        holder = connect(proxy.address)
         assert holder.Lock(root + "/lock", "holder").acquire()
         pending = spawn(zk.Lock(root + "/lock", "heir").acquire)
         eventually(lambda: len(zk.get_children(root + "/lock")) == 2, "the heir waits")
@@ -117,7 +117,7 @@ def election():
 @test()
 def election_after_the_leader_vanishes():
     with clients() as (root, zk), Proxy(harness.MEMBER) as proxy:
-        doomed = connect(proxy.address, timeout=1)
+        doomed = connect(proxy.address)
         leaders, forever = Record(), threading.Event()
 
         def lead(name):

@@ -6,7 +6,7 @@ from kazoo.client import KazooState
 from kazoo.exceptions import ConnectionLoss, NoNodeError, SessionExpiredError
 
 import harness
-from clients import Record, clients, close, connect, fresh, spawn
+from clients import SESSION_SECONDS, Record, clients, close, connect, fresh, spawn
 from harness import equal, eventually, raises, test
 from proxy import Proxy
 
@@ -63,7 +63,7 @@ def connection_loss_is_reported():
 @test()
 def expiry_by_silence():
     with clients() as (root, zk), Proxy(harness.MEMBER) as proxy:
-        other = connect(proxy.address, timeout=1)
+        other = connect(proxy.address)
         session = other.client_id[0]
         states, seen = Record(), Record()
         other.add_listener(states.append)
@@ -81,12 +81,12 @@ def expiry_by_silence():
 @test()
 def pings_keep_a_session():
     with clients() as (root, zk):
-        other = connect(timeout=1)
+        other = connect()
         session = other.client_id[0]
         other.create(root + "/e", ephemeral=True)
-        # Idle for several timeouts: a second session is made to expire after it, which takes longer.
+        # Stay idle for longer than the timeout, by waiting until a session with a longer one has expired.
         with Proxy(harness.MEMBER) as proxy:
-            victim = connect(proxy.address, timeout=2)
+            victim = connect(proxy.address, timeout=2 * SESSION_SECONDS)
             victim.create(root + "/victim", ephemeral=True)
             fresh(zk)
             proxy.refuse()

@@ -152,7 +152,7 @@ def hbase_master_and_region_servers():
         def changed(children):
             servers.append(sorted(children))
 
-        server = connect(proxy.address, timeout=1)
+        server = connect(proxy.address)
         server.create(root + "/rs/rs1,16020,1", b"\x00info", ephemeral=True)
         active.create(root + "/rs/rs2,16020,1", ephemeral=True)
         eventually(lambda: servers[-1] == ["rs1,16020,1", "rs2,16020,1"], "both region servers")

@@ -168,7 +168,7 @@ final class Framework {
     private static void sessionLost(Scope scope) throws Exception {
         CuratorFramework witness = Curator.withRoot(scope);
         Proxy proxy = scope.proxy();
-        CuratorFramework c = Curator.connect(scope, proxy.address(), 1000);
+        CuratorFramework c = Curator.connect(scope, proxy.address(), Curator.SESSION_MS);
         LinkedBlockingQueue<ConnectionState> states = new LinkedBlockingQueue<>();
         c.getConnectionStateListenable().addListener((client, state) -> states.add(state));
         c.create().withMode(CreateMode.EPHEMERAL).forPath(scope.root + "/e");

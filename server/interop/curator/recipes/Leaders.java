@@ -68,7 +68,7 @@ final class Leaders {
     private static void latchLosesItsSession(Scope scope) throws Exception {
         Curator.withRoot(scope);
         Proxy proxy = scope.proxy();
-        LeaderLatch first = latch(scope, Curator.connect(scope, proxy.address(), 1000), "first");
+        LeaderLatch first = latch(scope, Curator.connect(scope, proxy.address(), Curator.SESSION_MS), "first");
         eventually(first::hasLeadership, "the first leads");
         LeaderLatch second = latch(scope, Curator.connect(scope), "second");
         proxy.refuse();

@@ -84,7 +84,7 @@ final class Locks {
     private static void deadHolder(Scope scope) throws Exception {
         InterProcessMutex heir = new InterProcessMutex(Curator.withRoot(scope), scope.root + "/lock");
         Proxy proxy = scope.proxy();
-        InterProcessMutex doomed = new InterProcessMutex(Curator.connect(scope, proxy.address(), 1000), scope.root + "/lock");
+        InterProcessMutex doomed = new InterProcessMutex(Curator.connect(scope, proxy.address(), Curator.SESSION_MS), scope.root + "/lock");
         doomed.acquire();
         CompletableFuture<Boolean> waiting = Check.spawn(() -> heir.acquire(Check.WAIT_SECONDS, TimeUnit.SECONDS));
         eventually(() -> heir.getParticipantNodes().size() == 2, "the heir waits");

@@ -50,7 +50,7 @@ final class Nodes {
     private static void persistentNodeLosesItsSession(Scope scope) throws Exception {
         CuratorFramework witness = Curator.withRoot(scope);
         Proxy proxy = scope.proxy();
-        node(scope, Curator.connect(scope, proxy.address(), 1000), CreateMode.EPHEMERAL, scope.root + "/n");
+        node(scope, Curator.connect(scope, proxy.address(), Curator.SESSION_MS), CreateMode.EPHEMERAL, scope.root + "/n");
         long owner = Curator.fresh(witness).checkExists().forPath(scope.root + "/n").getEphemeralOwner();
         proxy.refuse();
         eventually(() -> witness.checkExists().forPath(scope.root + "/n") == null, "it goes with its session");
@@ -61,7 +61,7 @@ final class Nodes {
 
     private static void persistentTtlNode(Scope scope) throws Exception {
         CuratorFramework witness = Curator.withRoot(scope);
-        PersistentTtlNode node = scope.own(new PersistentTtlNode(Curator.connect(scope), scope.root + "/ttl", 1000, "v".getBytes()));
+        PersistentTtlNode node = scope.own(new PersistentTtlNode(Curator.connect(scope), scope.root + "/ttl", Curator.SESSION_MS, "v".getBytes()));
         node.start();
         that(node.waitForInitialCreate(Check.WAIT_SECONDS, TimeUnit.SECONDS), "the node is made");
         long version = Curator.fresh(witness).checkExists().forPath(scope.root + "/ttl").getVersion();

@@ -11,8 +11,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.data.ClientInfo;
 import org.apache.zookeeper.data.Stat;
@@ -190,12 +192,13 @@ final class Nodes {
 
     private static void ttlNodeGoes(Scope scope) throws Exception {
         Client c = Client.connect(scope).withRoot(scope);
-        for (String name : List.of("/leaf", "/parent")) {
-            c.zk.create(scope.root + name, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, new Stat(), 300);
-        }
-        c.create(scope.root + "/parent/kid", "");
-        that(c.zk.exists(scope.root + "/leaf", c) != null, "the node is there");
-        c.expect("NodeDeleted " + scope.root + "/leaf");
+        // The watch and the child are in place from the start, so it does not matter how soon the nodes expire.
+        c.watch(scope.root + "/leaf", AddWatchMode.PERSISTENT);
+        c.zk.multi(List.of(
+            Op.create(scope.root + "/parent", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, 300),
+            Op.create(scope.root + "/parent/kid", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT)));
+        c.zk.create(scope.root + "/leaf", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, new Stat(), 300);
+        c.expect("NodeCreated " + scope.root + "/leaf", "NodeDeleted " + scope.root + "/leaf");
         that(c.exists(scope.root + "/parent"), "children keep their parent");
         c.delete(scope.root + "/parent/kid");
         eventually(() -> !c.exists(scope.root + "/parent"), "the parent goes when its children are gone");

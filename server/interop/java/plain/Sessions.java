@@ -106,7 +106,7 @@ final class Sessions {
     private static void expiresInSilence(Scope scope) throws Exception {
         Client witness = Client.connect(scope).withRoot(scope);
         Proxy proxy = scope.proxy();
-        Client c = Client.connect(scope, proxy.address(), 1000);
+        Client c = Client.connect(scope, proxy.address(), Client.SESSION_MS);
         String node = c.create(scope.root + "/e", "", CreateMode.EPHEMERAL);
         witness.fresh().zk.exists(node, true);
         witness.zk.getChildren(scope.root, true);
@@ -118,11 +118,12 @@ final class Sessions {
 
     private static void livesByPings(Scope scope) throws Exception {
         Client witness = Client.connect(scope).withRoot(scope);
-        Client quiet = Client.connect(scope, Scope.server(), 1000);
+        Client quiet = Client.connect(scope);
         quiet.create(scope.root + "/quiet", "", CreateMode.EPHEMERAL);
         // A session with a longer timeout is left to die meanwhile, which takes longer than the quiet one could be silent.
         Proxy proxy = scope.proxy();
-        Client victim = Client.connect(scope, proxy.address(), 3 * quiet.zk.getSessionTimeout());
+        Client victim = Client.connect(scope, proxy.address(), 2 * Client.SESSION_MS);
+        that(victim.zk.getSessionTimeout() > quiet.zk.getSessionTimeout(), "the server grants a longer timeout");
         victim.create(scope.root + "/victim", "", CreateMode.EPHEMERAL);
         witness.fresh();
         proxy.refuse();
@@ -170,7 +171,7 @@ final class Sessions {
         Proxy proxy = scope.proxy();
         List<Client> doomed = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            Client c = Client.connect(scope, proxy.address(), 2000);
+            Client c = Client.connect(scope, proxy.address(), Client.SESSION_MS);
             c.create(scope.root + "/e" + i, "", CreateMode.EPHEMERAL);
             doomed.add(c);
         }
