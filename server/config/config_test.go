@@ -265,6 +265,25 @@ func TestAutocreateByVariable(t *testing.T) {
 	}
 }
 
+func TestFollowerCommitWithManyVoters(t *testing.T) {
+	const three = "dataDir=/data\nclientPort=2181\nmyid=1\ninitLimit=10\nsyncLimit=5\n" +
+		"server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n"
+	const five = "server.4=d:2888:3888\nserver.5=e:2888:3888\n"
+	for lines, want := range map[string]bool{
+		"followerCommit=true":                                                   false,
+		"followerCommit=true\nserver.4=d:2888:3888:observer":                    false,
+		"followerCommit=true\nserver.4=d:2888:3888":                             true,
+		five + "followerCommit=true":                                            true,
+		five + "followerCommit=false":                                           false,
+		five + "followerCommit=true\ngroup.1=1:2:3:4:5\nweight.4=0\nweight.5=0": false,
+	} {
+		_, warnings, err := loadText(three+lines, nil, nil, nil)
+		if got := strings.Contains(fmt.Sprint(warnings), "more than three voters"); err != nil || got != want {
+			t.Errorf("%q: got %v, %v", lines, warnings, err)
+		}
+	}
+}
+
 func TestLeaderPrefer(t *testing.T) {
 	const standalone = "dataDir=/data\nclientPort=2181\nleader.prefer="
 	c, warnings, err := loadText(standalone+"1, zk-2.example.,[fd00::1],fd00::2,10.0.0.1", nil, nil, nil)

@@ -357,15 +357,14 @@ func (l *loader) validateZoneKeys() {
 				entry, messages.MaxServerID))
 		}
 	}
-	if c.Ensemble.Distributed() || c.Pending() {
-		return
+	standalone := !c.Ensemble.Distributed() && !c.Pending()
+	if standalone && len(c.Ensemble.LeaderPrefer) > 0 {
+		l.warnIf("leader.prefer", func(string) string { return "has no effect, because this server runs standalone" })
 	}
-	standalone := func(string) string { return "has no effect, because this server runs standalone" }
-	if len(c.Ensemble.LeaderPrefer) > 0 {
-		l.warnIf("leader.prefer", standalone)
-	}
-	if c.Ensemble.FollowerCommit {
-		l.warnIf("followerCommit", standalone)
+	if m := c.Ensemble.Membership; c.Ensemble.FollowerCommit && standalone {
+		l.warnIf("followerCommit", func(string) string { return "has no effect, because this server runs standalone" })
+	} else if c.Ensemble.FollowerCommit && len(m.Voters()) > 3 && len(m.Groups) == 0 {
+		l.warnIf("followerCommit", func(string) string { return "has no effect with more than three voters" })
 	}
 }
 
