@@ -274,7 +274,7 @@ const transferPoll = 2 * time.Millisecond
 // MoveLeader transfers leadership, while this server has it, to another voter; 0: to the one that is furthest. It returns
 // when this server follows that one. Clients stay connected and no request fails. If this server's disk is too slow to take part, its own
 // clients are disconnected, and MoveLeader returns when a quorum follows the successor. If the next leader is another server than the
-// requested one, it returns an error. The successor ignores leader.prefer for ten minutes.
+// requested one, it returns an error. The members ignore leader.prefer for ten minutes.
 func (s *Server) MoveLeader(ctx context.Context, to messages.ServerID) error {
 	err := s.moveLeader(ctx, to)
 	if err == nil {

@@ -75,6 +75,17 @@ func (p *preferring) skipAfterWrite(t *testing.T, c *client.Client) {
 	}
 }
 
+// outlastHolds waits until a request has reached every member, because any may lead next, and then skips the time of the holds. A single
+// step counts for less than a minute of being in sync.
+func (p *preferring) outlastHolds(t *testing.T, request string) {
+	t.Helper()
+	servertest.Eventually(t, "every member has a hold after "+request, func() bool { return p.holds[1]() && p.holds[2]() && p.holds[3]() })
+	p.skip(10 * time.Minute)
+	if p.holds[1]() || p.holds[2]() || p.holds[3]() {
+		t.Fatalf("after %s, a hold has lasted for ten minutes", request)
+	}
+}
+
 // ask repeats an operator's request until it succeeds, because a successor may still be joining after the previous transfer.
 func (p *preferring) ask(t *testing.T, m *servertest.Member, method, path string) {
 	t.Helper()
@@ -163,13 +174,13 @@ func TestOperatorsSuspendThePreference(t *testing.T) {
 			r := statusReport(t, two)
 			return fmt.Sprint(r.Leader) == c.from && r.VotersInStep == 3
 		})
-		p.skip(10 * time.Minute) // a single step counts for less than a minute of being in sync
-		if p.holds[2]() || p.holds[3]() {
-			t.Fatalf("before %s, a hold has lasted for ten minutes", c.name)
-		}
+		p.outlastHolds(t, "the transfer before "+c.name)
 		c.request()
 		if leader := p.Leader(); leader == one || p.holds[leader.ID]() != c.holds {
 			t.Errorf("after %s, %v leads, and its hold is %t", c.name, leader, p.holds[leader.ID]())
+		}
+		if c.holds {
+			p.outlastHolds(t, c.name)
 		}
 	}
 }
@@ -182,7 +193,6 @@ func TestMoveLeaderHoldsBeforeAPreferredMemberIsKnown(t *testing.T) {
 		p := startWithPreference(t, list)
 		for _, asked := range p.Members {
 			to := p.Follower()
-			p.skip(10 * time.Minute)
 			if p.holds[to.ID]() {
 				t.Fatalf("%v has a hold before the transfer", to)
 			}
@@ -190,6 +200,7 @@ func TestMoveLeaderHoldsBeforeAPreferredMemberIsKnown(t *testing.T) {
 			if !p.holds[to.ID]() {
 				t.Errorf("with leader.prefer=%s, %v has no hold after a request to %v", list, to, asked)
 			}
+			p.outlastHolds(t, "the transfer")
 		}
 	}
 }

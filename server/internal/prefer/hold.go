@@ -14,8 +14,8 @@ import (
 )
 
 // A hold keeps a server from transferring the leadership to a preferred member. It belongs to the process, so it outlasts a new epoch.
-// The messages of a transfer cannot carry it, so the member that has received the operator's request calls the successor afterward. There
-// is a minute for that call, because no follower has been in sync for longer than the successor's term.
+// The messages of a transfer cannot carry it, so the member that has received the operator's request calls the others afterward. There
+// is a minute for those calls, because no follower has been in sync for longer than the successor's term.
 const (
 	// AfterMove is the hold after an operator has chosen the leader.
 	AfterMove = 10 * time.Minute
@@ -52,18 +52,19 @@ func (h *Hold) Active() bool {
 	return h.clock.MonoUs() < h.untilUs
 }
 
-// Request asks the leader for a hold. After a move it always does, because a preferred member may appear later. The request for a plan is
-// repeated, so it causes a call only while features show that another member is preferred and the leader is not. The call continues if ctx
-// is canceled, because a transfer has then already happened.
+// Request asks every member for a hold, because any may lead next, but waits only for the leader. After a move it always asks, because a
+// preferred member may appear later. The request for a plan is repeated, so it causes calls only while features show a preferred member.
+// The calls continue if ctx is canceled, because a transfer has then already happened.
 func Request(ctx context.Context, calls *members.Calls, features []messages.FeatureEntry, leader messages.ServerID, d time.Duration) error {
 	preferred := func(e messages.FeatureEntry) bool { return e.Features&messages.FeaturePreferred != 0 }
-	mayTransfer := slices.ContainsFunc(features, preferred) &&
-		!slices.ContainsFunc(features, func(e messages.FeatureEntry) bool { return e.Server == leader && preferred(e) })
-	if calls == nil || leader == 0 || (d == AfterPlan && !mayTransfer) {
+	if calls == nil || leader == 0 || (d == AfterPlan && !slices.ContainsFunc(features, preferred)) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
-	defer cancel()
+	context.AfterFunc(ctx, cancel) // the calls to the other members may outlast this function
+	for _, id := range slices.DeleteFunc(calls.IDs(), func(id messages.ServerID) bool { return id == leader }) {
+		go func() { _, _ = members.Ask[struct{}](ctx, calls, id, callHold, d) }()
+	}
 	if _, err := members.Ask[struct{}](ctx, calls, leader, callHold, d); !errors.Is(err, members.ErrEarlierRelease) {
 		return err
 	}
