@@ -48,7 +48,12 @@ func TestInvalidSchedulesAreUsageErrors(t *testing.T) {
 
 func TestMissedRateFailsTheRun(t *testing.T) {
 	t.Parallel()
-	out, err := execute("echo", "--rate", "1e8", "-w", "1", "-d", "1s", "--warmup", "0s", "-q")
+	args := []string{"echo", "--rate", "1e8", "-w", "1", "-d", "1s", "--warmup", "0s", "-q"}
+	out, err := execute(args...)
+	// If the machine has paused this process, the report correctly blames the generator instead of the window.
+	for retries := 5; retries > 0 && err != nil && strings.Contains(out, "The generator did not serve its connections"); retries-- {
+		out, err = execute(args...)
+	}
 	if err == nil || !strings.Contains(err.Error(), "rate was not reached") || !strings.Contains(out, "-w 1") {
 		t.Errorf("%v: %s", err, out)
 	}

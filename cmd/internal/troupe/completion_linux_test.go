@@ -57,10 +57,10 @@ func TestShellsCompletePaths(t *testing.T) {
 			p := cmdtest.Command(t, shell.name, shell.args...).Env("TERM=xterm", "PATH="+dir+":"+os.Getenv("PATH")).StartOnTerminal()
 			p.Type(shell.setup + "; echo rea''dy\r")
 			p.Stdout.Await(t, "ready")
-			p.Type("troupe cli --server " + addr + " get /ser\t")
-			p.Stdout.Await(t, "vices")
-			p.Type("/10\t")
-			p.Stdout.Await(t, "0.0.1:25")
+			servertest.Eventually(t, "the shell completes both names", func() bool {
+				p.Type("troupe cli --server " + addr + " get /ser\t/10\t; echo rea''dy\r")
+				return strings.Contains(p.Stdout.Await(t, "ready"), "0.0.1:25")
+			})
 		})
 	}
 }

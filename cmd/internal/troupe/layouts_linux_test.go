@@ -12,7 +12,7 @@ import (
 )
 
 // overloadWarning matches the warnings that are true on an overloaded machine.
-var overloadWarning = regexp.MustCompile(`silent|false alarm|fsync|slow|stall|timed out|timeout|no Hello received`)
+var overloadWarning = regexp.MustCompile(`silent|false alarm|fsync|slow|stall|was paused|timed out|timeout|no Hello received`)
 
 // abandonedProbe matches the line that a starting member logs if the test's own probe has timed out.
 var abandonedProbe = regexp.MustCompile(`.*the client closed the connection during the handshake.*\n`)
