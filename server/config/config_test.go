@@ -282,6 +282,12 @@ func TestFollowerCommitWithManyVoters(t *testing.T) {
 			t.Errorf("%q: got %v, %v", lines, warnings, err)
 		}
 	}
+	for expected, want := range map[string]bool{"3": false, "5": true} {
+		_, warnings, err := loadText("dataDir=/data\nclientPort=2181\njoin=a,b,c\nfollowerCommit=true\nbootstrapExpect="+expected, nil, nil, nil)
+		if got := strings.Contains(fmt.Sprint(warnings), "more than three voters"); err != nil || got != want {
+			t.Errorf("bootstrapExpect=%s: got %v, %v", expected, warnings, err)
+		}
+	}
 }
 
 func TestLeaderPrefer(t *testing.T) {

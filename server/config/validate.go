@@ -363,7 +363,7 @@ func (l *loader) validateZoneKeys() {
 	}
 	if m := c.Ensemble.Membership; c.Ensemble.FollowerCommit && standalone {
 		l.warnIf("followerCommit", func(string) string { return "has no effect, because this server runs standalone" })
-	} else if c.Ensemble.FollowerCommit && len(m.Voters()) > 3 && len(m.Groups) == 0 {
+	} else if c.Ensemble.FollowerCommit && len(m.Groups) == 0 && (len(m.Voters()) > 3 || (c.Pending() && c.Join.BootstrapExpect > 3)) {
 		l.warnIf("followerCommit", func(string) string { return "has no effect with more than three voters" })
 	}
 }
