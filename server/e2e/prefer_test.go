@@ -167,6 +167,7 @@ func TestOperatorsSuspendThePreference(t *testing.T) {
 		{"the method", "1", func() { p.MakeLeader(three) }, true},
 		{"rqld", "1", word(three, "rqld"), true},
 		{"ydld", "1", word(one, "ydld"), true},
+		// This case is the last, because its hold reaches only the leader and is not skipped.
 		{"the plan of a rolling restart", "3", func() { p.ask(t, two, http.MethodGet, "/restart") }, true},
 	} {
 		p.ask(t, two, http.MethodPost, "/move-leader?to="+c.from)
@@ -179,7 +180,7 @@ func TestOperatorsSuspendThePreference(t *testing.T) {
 		if leader := p.Leader(); leader == one || p.holds[leader.ID]() != c.holds {
 			t.Errorf("after %s, %v leads, and its hold is %t", c.name, leader, p.holds[leader.ID]())
 		}
-		if c.holds {
+		if c.holds && !strings.HasPrefix(c.name, "the plan") {
 			p.outlastHolds(t, c.name)
 		}
 	}

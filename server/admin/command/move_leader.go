@@ -66,7 +66,7 @@ func runMoveLeader(env *Environment, a url.Values) (commandResult, error) {
 	return moveLeaderResult{From: s.ID, To: to}, nil
 }
 
-// HoldLeader suspends leader.prefer on all members for the given time. It waits only for the leader, and logs a failure to reach it.
+// HoldLeader suspends leader.prefer for the given time on a leader and, after a move, on the other members. It logs the leader's failure.
 func (env *Environment) HoldLeader(ctx context.Context, leader messages.ServerID, d time.Duration) {
 	s, _ := env.Ensemble()
 	if err := prefer.Request(ctx, env.Members, s.Features, leader, d); err != nil {

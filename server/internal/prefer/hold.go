@@ -52,17 +52,18 @@ func (h *Hold) Active() bool {
 	return h.clock.MonoUs() < h.untilUs
 }
 
-// Request asks every member for a hold, because any may lead next, but waits only for the leader. After a move it always asks, because a
-// preferred member may appear later. The request for a plan is repeated, so it causes calls only while features show a preferred member.
-// The calls continue if ctx is canceled, because a transfer has then already happened.
+// Request asks the leader for a hold. After a move it always does, because a preferred member may appear later, and it also asks the other
+// members in the background, because any may lead next. The request for a plan is repeated, so it causes a call only while features show
+// that another member is preferred and the leader is not. The calls continue if ctx is canceled, because a transfer has already happened.
 func Request(ctx context.Context, calls *members.Calls, features []messages.FeatureEntry, leader messages.ServerID, d time.Duration) error {
 	preferred := func(e messages.FeatureEntry) bool { return e.Features&messages.FeaturePreferred != 0 }
-	if calls == nil || leader == 0 || (d == AfterPlan && !slices.ContainsFunc(features, preferred)) {
+	leaderPreferred := slices.ContainsFunc(features, func(e messages.FeatureEntry) bool { return e.Server == leader && preferred(e) })
+	if calls == nil || leader == 0 || (d == AfterPlan && (leaderPreferred || !slices.ContainsFunc(features, preferred))) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	context.AfterFunc(ctx, cancel) // the calls to the other members may outlast this function
-	for _, id := range slices.DeleteFunc(calls.IDs(), func(id messages.ServerID) bool { return id == leader }) {
+	for _, id := range slices.DeleteFunc(calls.IDs(), func(id messages.ServerID) bool { return id == leader || d == AfterPlan }) {
 		go func() { _, _ = members.Ask[struct{}](ctx, calls, id, callHold, d) }()
 	}
 	if _, err := members.Ask[struct{}](ctx, calls, leader, callHold, d); !errors.Is(err, members.ErrEarlierRelease) {

@@ -75,8 +75,7 @@ func (s *Successors) CanLead(id messages.ServerID) bool {
 		return v.obstacle == ""
 	}
 	if !v.pending {
-		v.pending = true
-		s.verdicts[id] = v
+		s.verdicts[id] = verdict{pending: true}
 		go s.ask(id, v.obstacle)
 	}
 	return false
