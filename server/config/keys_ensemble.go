@@ -63,12 +63,12 @@ var ensembleTimingGroup = &keyGroup{
 			"Time in milliseconds after which a silent leader is replaced, if a quorum has lost it. False alarms raise it for a while. 0 waits "+
 				"for `syncLimit`, as ZooKeeper does. `syncLimit` also applies if it is shorter.").orOff().ours(),
 		keyList("leader.prefer", "", func(c *Config) any { return &c.Ensemble.LeaderPrefer },
-			"The members that should lead, separated by commas and in any order: server ids, or the hosts in their own server lines. The "+
-				"first labels of a host name are enough, such as the name of a pod. A leader that is not preferred transfers the leadership to a "+
-				"preferred voter that has been in sync for a minute. Repeated transfers to the same member are 2 to 64 minutes apart. None "+
-				"starts during `troupe roll`, a restore or a reconfiguration, within ten minutes after `move-leader` or `roll --restore-leader`, "+
-				"or while that voter has no election link to another one or less than 256 MiB free for its log; the leader logs the reason. "+
-				"Each member decides from its own configuration whether it is preferred.").ours(),
+			"The members that should lead, in any order: server ids, or the hosts in their own server lines. A host name's first labels "+
+				"suffice, such as the name of a pod. A leader that is not preferred transfers the leadership to a preferred voter that has "+
+				"been in sync for a minute. Repeated transfers to the same member are 2 to 64 minutes apart. None starts during `troupe "+
+				"roll`, a restore or a reconfiguration, within ten minutes after `move-leader` or `roll --restore-leader` (unless the current "+
+				"leader has restarted since), or while that voter has no election link to another one or less than 256 MiB free for its log; "+
+				"the leader logs the reason. Each member decides from its own configuration whether it is preferred.").ours(),
 		keyBool("followerCommit", "false", func(c *Config) any { return &c.Ensemble.FollowerCommit },
 			"Lets a follower answer writes and syncs after one round trip to the leader instead of two, if both have this setting and are a "+
 				"quorum together, as with three voters. It has no effect on observers. A read without `sync` on the leader can then miss "+

@@ -184,6 +184,9 @@ func TestOperatorsSuspendThePreference(t *testing.T) {
 			p.outlastHolds(t, c.name)
 		}
 	}
+	if p.holds[1]() || p.holds[2]() {
+		t.Error("the plan's hold has reached a follower")
+	}
 }
 
 // The preferred member may be down, or may get the key a moment later. The member that is asked need not have the key either.
