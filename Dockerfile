@@ -6,7 +6,7 @@
 # It accepts the volumes, environment variables and start commands of ZooKeeper's official image, Bitnami's and Confluent's. Any zoo.cfg
 # key can also be set in a variable TROUPE_<KEY>; for example, tickTime becomes TROUPE_TICK_TIME. `troupe help containers` has the details.
 
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -58,7 +58,7 @@ jobs:
         ${{ contains(fromJSON('["bucket", "build", "chart", "interop", "lint", "packages", "race", "racetools", "readme", "released", "slow"]'),
         matrix.step) && matrix.step || 'test' }}
     container:
-      image: golang:1.26-bookworm # the steps install Debian's packages
+      image: golang:1.27-bookworm # the steps install Debian's packages
       options: --init --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined # namespaces for the steps chaos and chart
     steps:
       - uses: actions/checkout@v5
@@ -67,7 +67,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - uses: dtolnay/rust-toolchain@stable # for Rust's client libraries
         if: matrix.step == 'interop'
       - uses: mamba-org/setup-micromamba@v3 # these steps install programs from conda-forge
@@ -124,7 +124,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - run: go test -tags full -timeout 30m ./...
 
   # One result for rules that protect a branch.
@@ -148,7 +148,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - name: Run the image with a read-only root and a memory limit
         shell: bash # sets pipefail
         run: |
@@ -168,7 +168,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - name: Test full file systems and gVisor
         shell: bash # sets pipefail
         run: |

@@ -31,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - uses: actions/setup-java@v5
         if: matrix.step == 'applications'
         with:
@@ -71,7 +71,7 @@ jobs:
       CI_TIMEOUT: 6000
       OLDER_RELEASES: all
     container:
-      image: golang:1.26-bookworm # the steps install Debian's packages
+      image: golang:1.27-bookworm # the steps install Debian's packages
       options: --init --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined # the steps create namespaces
     steps:
       - uses: actions/checkout@v5

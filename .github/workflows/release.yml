@@ -57,7 +57,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true # the binaries contain the standard library, so they need its security fixes
           cache: false # a release must not depend on files that other workflows can write
       - uses: azure/setup-helm@v5

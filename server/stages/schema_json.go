@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -35,6 +36,9 @@ func parseJSON(data []byte) (*document, error) {
 	decoder.UseNumber()
 	var syntax *json.SyntaxError
 	if err := decoder.Decode(&doc.value); errors.As(err, &syntax) {
+		if strings.HasPrefix(err.Error(), "invalid escape sequence") { // the message quotes the characters after the backslash
+			err = errors.New("invalid escape sequence in a string")
+		}
 		return nil, fmt.Errorf("invalid JSON at byte %d: %w", syntax.Offset, err)
 	} else if err != nil {
 		return nil, errors.New("invalid JSON: unexpected end of the value")

@@ -99,6 +99,7 @@ func TestSchemaReasons(t *testing.T) {
 		{`true`, `{"a":{"a":1},"b":[{"a":"\ud83d\ude00\\ud800:"}]} `, ``},
 		{`true`, `{"a":1,"\u0061":2}`, `invalid JSON at byte 16: duplicate key "a"`},
 		{`true`, `{} {}`, `invalid JSON at byte 4: unexpected data after the value`},
+		{`true`, `"a\usecret"`, `invalid JSON at byte 8: invalid escape sequence in a string`},
 		{`true`, `{`, `invalid JSON: unexpected end of the value`},
 		{`true`, "\"\xff\"", `invalid JSON: the value is not valid UTF-8`},
 		{`true`, `"\ud800"`, `invalid JSON at byte 1: the string contains an unpaired surrogate`},

@@ -85,6 +85,8 @@ func TestFileMistakes(t *testing.T) {
 		head + top + `{"path":"a","dataVersion":"1"}`:             `app.jsonl:3: dataVersion: a JSON string`,
 		head + top + `{"path":"a","acl":["world:anyone"]}`:        `app.jsonl:3: acl: "world:anyone"`,
 		head + top + `{"path":"a","acl":["world:anyone:x"]}`:      `app.jsonl:3: acl: "world:anyone:x": 'x'`,
+		head + top + `{"path":"a","acl":[7]}`:                     `app.jsonl:3: acl: a JSON number`,
+		head + `{"path":"."}  x` + "\n" + end:                     `app.jsonl:2: column 15: unexpected text after the closing brace`,
 		head + top + `{"path":"a","acl":["auth::r"]}`:             `app.jsonl:3: acl: "auth::r"`,
 		head + top + `{"path":"a","kind":"ttl"}`:                  `app.jsonl:3: ttl: 0 is out of range`,
 		head + top + `{"path":"a","kind":"box"}`:                  `app.jsonl:3: kind: "box"`,

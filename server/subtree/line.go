@@ -122,9 +122,9 @@ func parseLine(text []byte) (*anyLine, error) {
 	if err := d.Decode(&l); err != nil {
 		return nil, explainJSON(err, len(text))
 	}
-	if _, err := d.Token(); err != io.EOF {
+	if rest := bytes.TrimLeft(text[d.InputOffset():], " \t\r\n"); len(rest) > 0 {
 		return nil, fmt.Errorf("column %d: unexpected text after the closing brace; each line must be one object, without a trailing comma",
-			d.InputOffset()+1)
+			len(text)-len(rest)+1)
 	}
 	return &l, nil
 }
@@ -134,7 +134,7 @@ func explainJSON(err error, length int) error {
 	var kind *json.UnmarshalTypeError
 	switch {
 	case errors.As(err, &kind) && kind.Field != "":
-		field := kind.Field[strings.LastIndexByte(kind.Field, '.')+1:]
+		field, _, _ := strings.Cut(kind.Field, ".") // an index may follow
 		return fmt.Errorf("%s: a JSON %s is not a valid value for this field", field, kind.Value)
 	case errors.As(err, &kind):
 		return fmt.Errorf("expected an object in braces, but found a JSON %s", kind.Value)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/bench/load"
 )
@@ -42,10 +43,11 @@ func decode(name string, in io.Reader) (*Run, error) {
 		}
 		more, err := r.addDocument(document)
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			if wrong.Field == "" {
+			field := strings.TrimLeft(wrong.Field, "0123456789.") // without the index in a list of results
+			if field == "" {
 				return nil, errUnknownFormat
 			}
-			return nil, fmt.Errorf("the field %q has an invalid value (%s)", wrong.Field, wrong.Value)
+			return nil, fmt.Errorf("the field %q has an invalid value (%s)", field, wrong.Value)
 		}
 		if err != nil {
 			return nil, err

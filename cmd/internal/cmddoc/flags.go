@@ -29,7 +29,11 @@ func newSection(title string, flags []*pflag.Flag) flagSection {
 	s := flagSection{title, pflag.NewFlagSet(title, pflag.ContinueOnError)}
 	s.flags.SortFlags = false
 	for _, f := range flags {
-		s.flags.AddFlag(f)
+		shown := *f
+		if f.Value.Type() == "bool" { // hiding the method IsBoolFlag keeps pflag from appending [=true|false] to every switch
+			shown.Value = struct{ pflag.Value }{f.Value}
+		}
+		s.flags.AddFlag(&shown)
 	}
 	return s
 }

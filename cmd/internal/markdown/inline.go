@@ -5,8 +5,7 @@ import (
 	"strings"
 
 	"github.com/mattn/go-runewidth"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/util"
+	"github.com/yuin/goldmark/v2/ast"
 )
 
 // style is the parameter of an ANSI SGR escape sequence.
@@ -31,29 +30,25 @@ var (
 
 // spans returns the text of parent's inline children. Text without markup gets the style s.
 func (r *renderer) spans(parent ast.Node, s style) (spans []span) {
-	for n := parent.FirstChild(); n != nil; n = n.NextSibling() {
+	for n := range parent.Children() {
 		switch n := n.(type) {
 		case *ast.Text:
-			text := n.Value(r.source)
-			if !n.IsRaw() {
-				text = util.UnescapePunctuations(text)
-			}
-			spans = append(spans, span{string(text), s})
+			spans = append(spans, span{n.Value.Value(r.source), s})
 			if n.SoftLineBreak() || n.HardLineBreak() {
 				spans = append(spans, span{" ", s})
 			}
 		case *ast.CodeSpan:
 			spans = append(spans, r.codeSpan(n)...)
-		case *ast.Emphasis:
+		case *ast.Emphasis, *ast.Strong:
 			spans = append(spans, r.spans(n, bold)...)
 		case *ast.Link:
 			if spans = append(spans, r.spans(n, s)...); !r.plain {
-				spans = append(spans, span{linkTarget(string(n.Destination)), s})
+				spans = append(spans, span{linkTarget(n.Destination.Value(r.source)), s})
 			}
 		case *ast.AutoLink:
-			spans = append(spans, span{string(n.URL(r.source)), s})
+			spans = append(spans, span{n.Label.Value(r.source), s})
 		case *ast.RawHTML: // a placeholder such as <NAME>
-			spans = append(spans, span{string(n.Segments.Value(r.source)), s})
+			spans = append(spans, span{n.Value.Str(r.source), s})
 		}
 	}
 	return spans
@@ -61,10 +56,11 @@ func (r *renderer) spans(parent ast.Node, s style) (spans []span) {
 
 // codeSpan marks inline code by color or, without color, by backticks.
 func (r *renderer) codeSpan(n *ast.CodeSpan) []span {
+	text := span{n.Value.Value(r.source), code}
 	if r.color || r.plain {
-		return r.spans(n, code)
+		return []span{text}
 	}
-	return append(append([]span{{"`", normal}}, r.spans(n, code)...), span{"`", normal})
+	return []span{{"`", normal}, text, {"`", normal}}
 }
 
 // linkTarget returns the text that follows a link's label: the command that prints another page, or a URL. It is empty for links

@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	tables "github.com/yuin/goldmark/extension/ast"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	tables "github.com/yuin/goldmark/v2/extension/ast"
+	"github.com/yuin/goldmark/v2/parser"
 )
 
 // Options describe the output device.
@@ -40,7 +39,7 @@ func Entry(title, body string, o Options) string {
 }
 
 func parse(source []byte) ast.Node {
-	return goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
+	return parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
 }
 
 // blocks returns the lines of parent's children. If spaced is set, an empty line separates them.
@@ -60,8 +59,8 @@ func (r *renderer) block(n ast.Node, width int) []string {
 	case *ast.Heading:
 		marks := strings.Repeat("#", n.Level) + " "
 		return r.wrap(append([]span{{marks, bold}}, r.spans(n, bold)...), width)
-	case *ast.FencedCodeBlock, *ast.CodeBlock:
-		code := strings.TrimSuffix(string(n.Lines().Value(r.source)), "\n")
+	case *ast.CodeBlock:
+		code := strings.TrimSuffix(n.Value.Str(r.source), "\n")
 		return indent(strings.Split(code, "\n"), codeIndent, codeIndent)
 	case *ast.List:
 		return r.list(n, width)

@@ -3,8 +3,8 @@ package markdown
 import (
 	"strings"
 
-	"github.com/yuin/goldmark/ast"
-	tables "github.com/yuin/goldmark/extension/ast"
+	"github.com/yuin/goldmark/v2/ast"
+	tables "github.com/yuin/goldmark/v2/extension/ast"
 )
 
 // Section is a heading and the text up to the next heading, without markup.
@@ -25,13 +25,13 @@ func Sections(source []byte) (sections []Section) {
 	var walk func(ast.Node)
 	walk = func(parent ast.Node) {
 		for n := parent.FirstChild(); n != nil; n = n.NextSibling() {
-			switch n.(type) {
+			switch n := n.(type) {
 			case *ast.Heading:
 				sections = append(sections, Section{Heading: flat(n)})
-			case *ast.Paragraph, *ast.TextBlock:
+			case *ast.Paragraph:
 				add(flat(n))
-			case *ast.FencedCodeBlock, *ast.CodeBlock:
-				add(strings.Join(strings.Fields(string(n.Lines().Value(source))), " "))
+			case *ast.CodeBlock:
+				add(strings.Join(strings.Fields(n.Value.Str(source)), " "))
 			case *tables.TableRow:
 				var cells []string
 				for c := n.FirstChild(); c != nil; c = c.NextSibling() {

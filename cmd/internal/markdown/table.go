@@ -4,7 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	tables "github.com/yuin/goldmark/extension/ast"
+	"github.com/yuin/goldmark/v2/ast"
+	tables "github.com/yuin/goldmark/v2/extension/ast"
 )
 
 const (
@@ -18,18 +19,23 @@ type cell []span
 
 // table lays out a table in columns if they fit into width, and otherwise stacks the cells of each row.
 func (r *renderer) table(table *tables.Table, width int) []string {
-	var rows [][]cell
-	for row, s := table.FirstChild(), bold; row != nil; row, s = row.NextSibling(), normal {
-		var cells []cell
-		for c := row.FirstChild(); c != nil; c = c.NextSibling() {
-			cells = append(cells, r.spans(c, s))
+	rows := [][]cell{r.cells(table.FirstChild(), bold)}
+	if body := table.FirstChild().NextSibling(); body != nil {
+		for row := range body.Children() {
+			rows = append(rows, r.cells(row, normal))
 		}
-		rows = append(rows, cells)
 	}
 	if widths := r.columnWidths(rows, width); widths != nil {
 		return r.grid(rows, widths)
 	}
 	return r.stacked(rows, width)
+}
+
+func (r *renderer) cells(row ast.Node, s style) (cells []cell) {
+	for c := range row.Children() {
+		cells = append(cells, r.spans(c, s))
+	}
+	return cells
 }
 
 // columnWidths narrows the widest columns until the table fits into width. It returns nil if that would split a word or wrap text
