@@ -37,9 +37,18 @@ need_apt() {
 	apt_has "$@"
 }
 
-# need_java makes sure that a Java compiler and Debian's ZooKeeper (client, shell and server) are there.
+# has_jdk tells whether a JDK is installed, and exits if it is too old. Debian 12 has no package that is new enough.
+has_jdk() {
+	local required=25
+	[[ $(javac -version 2>&1) =~ javac\ ([0-9]+) ]] || return 1
+	[ "${BASH_REMATCH[1]}" -lt "$required" ] || return 0
+	echo "interop: $(command -v javac) is from JDK ${BASH_REMATCH[1]}; put JDK $required or later first in PATH" >&2
+	exit 1
+}
+
+# need_java makes sure that a JDK and Debian's ZooKeeper (client, shell and server) are there.
 need_java() {
-	command -v javac >/dev/null || need_apt default-jdk-headless || return 1
+	has_jdk || return 1
 	need_apt zookeeper || return 1
 	[ -r /usr/share/java/zookeeper.jar ]
 }
@@ -60,22 +69,24 @@ need_kazoo() {
 	) 9>"$venv.lock" || say_skip "$1" "the Python package kazoo could not be installed"
 }
 
-# need_venv SUITE NAME PIP-ARGUMENT... sets venv to a Python environment that is kept between runs, or skips the suite.
+# need_venv SUITE NAME PIP-ARGUMENT... sets venv to a Python environment that is kept between runs, or skips the suite. The variable
+# venv_python selects another interpreter.
 need_venv() {
-	venv=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-interop/$2-$(python3 -c 'import sys; print(sys.implementation.cache_tag)')
+	local base=${venv_python:-python3}
+	venv=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-interop/$2-$("$base" -c 'import sys; print(sys.implementation.cache_tag)')
 	mkdir -p "${venv%/*}" || say_skip "$1" "the cache directory ${venv%/*} could not be created"
 	(
 		flock 9
 		[ ! -e "$venv/installed" ] || exit 0
-		python3 -m venv --clear "$venv" || { need_apt python3-venv && python3 -m venv --clear "$venv"; } || exit 1
+		"$base" -m venv --clear "$venv" || { need_apt python3-venv && "$base" -m venv --clear "$venv"; } || exit 1
 		"$venv/bin/pip" install -q "${@:3}" && touch "$venv/installed"
 	) >>"$INTEROP_TMP/pip.log" 2>&1 9>"$venv.lock" || say_skip "$1" "the Python package $2 could not be installed"
 }
 
-# need_chdb SUITE sets venv to an environment with ClickHouse's embedded engine. Its dependencies serve only data frames, which the tests
-# do not use.
+# need_chdb SUITE [VERSION] sets venv to an environment with ClickHouse's embedded engine. Its dependencies serve only data frames, which
+# the tests do not use.
 need_chdb() {
-	local version=${CHDB_VERSION:-26.11.1}
+	local version=${CHDB_VERSION:-${2:-26.12.0}}
 	need_venv "$1" "chdb-$version" --no-deps --only-binary :all: "chdb-core==$version"
 }
 

@@ -30,9 +30,13 @@ CONFIG = """<clickhouse>
   <keeper_map_path_prefix>/maps</keeper_map_path_prefix>
   <allow_experimental_transactions>1</allow_experimental_transactions>
   <workload_zookeeper_path>/workloads</workload_zookeeper_path>
-  <named_collections_storage><type>zookeeper</type><path>/collections</path></named_collections_storage>
+  {extra}
 </clickhouse>
 """
+
+# With this setting, the embedded engine 26.12 opens its session before it has a server UUID. It then looks for its session node under
+# another name than it has created, and fails transactions and drops with "Session was killed". Use it only to test collections.
+COLLECTIONS = "<named_collections_storage><type>zookeeper</type><path>/collections</path></named_collections_storage>"
 
 
 class QueryError(Exception):
@@ -42,12 +46,13 @@ class QueryError(Exception):
 class Engine:
     """A ClickHouse process that connects to the first available member in a list. Options are boolean settings of its client."""
 
-    def __init__(self, root, members, options):
+    def __init__(self, root, members, options, extra, python):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="engine", dir=WORK))
         nodes = "".join("<node><host>%s</host><port>%s</port></node>" % tuple(member.split(":")) for member in members)
         options = "".join("<%s>true</%s>" % (option, option) for option in options)
-        (self.directory / "config.xml").write_text(CONFIG.format(directory=self.directory, nodes=nodes, options=options, root=root))
-        command = [os.environ["CHDB_PYTHON"], pathlib.Path(__file__).with_name("worker.py"), self.directory]
+        config = CONFIG.format(directory=self.directory, nodes=nodes, options=options, root=root, extra=extra)
+        (self.directory / "config.xml").write_text(config)
+        command = [python, pathlib.Path(__file__).with_name("worker.py"), self.directory]
         with open(self.directory / "stderr", "w") as stderr:
             self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stderr, text=True)
 
@@ -106,9 +111,9 @@ class Site(contextlib.ExitStack):
             with kazoo(member) as zk:
                 zk.sync(self.root)
 
-    def engine(self, first=0, options=()):
-        """Starts an engine that prefers the member with the index `first`."""
-        engine = Engine(self.root, MEMBERS[first:] + MEMBERS[:first], options)
+    def engine(self, first=0, options=(), extra="", python=os.environ["CHDB_PYTHON"]):
+        """Starts an engine that prefers the member with the index `first`, with the XML in `extra` added to its configuration."""
+        engine = Engine(self.root, MEMBERS[first:] + MEMBERS[:first], options, extra, python)
         self.callback(engine.stop)
         return engine
 

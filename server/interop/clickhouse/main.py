@@ -8,10 +8,14 @@ import subprocess
 import threading
 
 from bucket import bucket
-from engine import MEMBERS, WORK, QueryError, Site, kazoo, serving_members, word
+from engine import COLLECTIONS, MEMBERS, WORK, QueryError, Site, kazoo, serving_members, word
 from harness import equal, eventually, raises, run, test
 
 MAP = "CREATE TABLE map (key UInt64, value String) ENGINE = KeeperMap('/map') PRIMARY KEY key"
+
+# The flags that the client knows and Troupe does not implement. They follow the 16 others in the client's log.
+UNIMPLEMENTED = {"pipelined_requests": False}
+FLAG_STATES = [True] * 16 + list(UNIMPLEMENTED.values())
 
 
 def advertised(member):
@@ -24,12 +28,12 @@ def await_flags(members):
 
 
 @test()
-def client_enables_all_feature_flags():
+def client_enables_all_advertised_flags():
     with Site() as site:
         engine = site.engine()
         engine.query(MAP)
-        equal(engine.flags(), advertised(MEMBERS[0]), "the client's flags, compared with ftfl")
-        equal(list(engine.flags().values()), [True] * 16, "flags")
+        equal(engine.flags(), advertised(MEMBERS[0]) | UNIMPLEMENTED, "the client's flags, compared with ftfl")
+        equal(list(engine.flags().values()), FLAG_STATES, "flags")
         with kazoo(MEMBERS[0]) as zk:
             equal("keeper" in zk.get_children("/"), False, "ZooKeeper's clients see /keeper in the root")
 
@@ -95,9 +99,9 @@ def serial_ids_are_unique():
 @test(slow=True)
 def collections_and_workloads_are_stored():
     with Site() as site:
-        one = site.engine(0)
+        one = site.engine(0, extra=COLLECTIONS)
         one.query("CREATE NAMED COLLECTION shared AS answer = 42", "CREATE WORKLOAD everything")
-        site.engine(1).await_rows("SELECT name FROM system.named_collections", ["shared"])
+        site.engine(1, extra=COLLECTIONS).await_rows("SELECT name FROM system.named_collections", ["shared"])
         with kazoo(MEMBERS[2]) as zk:
             zk.sync(site.root)
             equal(b"WORKLOAD everything" in zk.get(site.root + "/workloads")[0], True, "the workload is stored")
@@ -122,7 +126,7 @@ def consume_queue(settings):
     """Checks that two engines that share an S3Queue process each file exactly once."""
     count = 30
     with bucket({"%02d.csv" % n: "%d\n" % n for n in range(count)}) as url, Site() as site:
-        engines = [site.engine(0), site.engine(1)]
+        engines = [site.engine(first, python=os.environ["CHDB_QUEUE_PYTHON"]) for first in (0, 1)]
         for i, engine in enumerate(engines):
             site.children("", MEMBERS[i])
             engine.query(
@@ -187,7 +191,7 @@ def leader_is_killed_during_inserts():
 
         reader = site.engine(leader)
         reader.query(MAP)
-        equal(list(reader.flags().values()), [True] * 16, "flags while the former leader is down")
+        equal(list(reader.flags().values()), FLAG_STATES, "flags while the former leader is down")
         reader.await_rows("SELECT count() FROM map WHERE key < %d" % len(keys), [str(len(keys))])
 
         with open(directory / "server.log", "a") as log:
