@@ -3,7 +3,6 @@
 #define INTEROP_CHECK_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
