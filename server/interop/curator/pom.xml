@@ -8,7 +8,7 @@
   <packaging>pom</packaging>
   <properties>
     <curator.version>5.9.0</curator.version>
-    <slf4j.version>1.7.36</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
   </properties>
   <dependencies>
     <dependency>

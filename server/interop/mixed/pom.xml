@@ -12,47 +12,47 @@
   <packaging>pom</packaging>
   <dependencies>
     <dependency>
-      <groupId>org.apache.dubbo</groupId><artifactId>dubbo</artifactId><version>3.3.6</version>
+      <groupId>org.apache.dubbo</groupId><artifactId>dubbo</artifactId><version>3.3.7</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.javassist</groupId><artifactId>javassist</artifactId><version>3.30.2-GA</version>
+      <groupId>org.javassist</groupId><artifactId>javassist</artifactId><version>3.33.0-GA</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.4</version>
+      <groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.7</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>com.alibaba.fastjson2</groupId><artifactId>fastjson2</artifactId><version>2.0.56</version>
+      <groupId>com.alibaba.fastjson2</groupId><artifactId>fastjson2</artifactId><version>2.0.66</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-zookeeper-discovery</artifactId><version>4.3.0</version>
+      <groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-zookeeper-discovery</artifactId><version>5.1.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-commons</artifactId><version>4.3.0</version>
+      <groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-commons</artifactId><version>5.1.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-loadbalancer</artifactId><version>4.3.0</version>
+      <groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-loadbalancer</artifactId><version>5.1.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.springframework</groupId><artifactId>spring-core</artifactId><version>6.2.7</version>
+      <groupId>org.springframework</groupId><artifactId>spring-core</artifactId><version>7.1.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.springframework</groupId><artifactId>spring-jcl</artifactId><version>6.2.7</version>
+      <groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.4.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>org.springframework</groupId><artifactId>spring-beans</artifactId><version>6.2.7</version>
+      <groupId>org.springframework</groupId><artifactId>spring-beans</artifactId><version>7.1.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId><version>3.7.6</version>
+      <groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId><version>3.9.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
