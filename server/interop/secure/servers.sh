@@ -26,7 +26,7 @@ write_secure_config() {
 		ssl.trustStore.location=$INTEROP_CREDENTIALS/$4
 	CONFIG
 	[ "$3" = pem ] || printf 'ssl.%s.password=%s\n' keyStore "$store_password" trustStore "$store_password" >>"$folder/zoo.cfg"
-	# ZooKeeper 3.9 has no DIGEST-MD5 unless it is told that FIPS doesn't matter.
+	# ZooKeeper has no DIGEST-MD5 unless it is told that FIPS doesn't matter.
 	echo "SERVER_JVMFLAGS=\"-Djava.security.auth.login.config=$INTEROP_CREDENTIALS/server.jaas -Dzookeeper.fips-mode=false\"" >"$folder/java.env"
 	server_folders+=("$folder")
 }
