@@ -16,27 +16,28 @@
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
-      <version>4.1.12.1</version>
+      <version>4.2.40</version>
     </dependency>
     <dependency>
       <groupId>org.xerial.snappy</groupId>
       <artifactId>snappy-java</artifactId>
-      <version>1.1.10.5</version>
+      <version>1.1.10.12</version>
     </dependency>
     <!-- Log to standard error, whatever the release logs with. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
-      <version>2.0.13</version>
+      <version>2.0.20</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <version>2.0.13</version>
+      <version>2.0.20</version>
     </dependency>
   </dependencies>
   <profiles>
-    <!-- In 3.10, Netty is an optional dependency, but TLS needs it. A TLS client port also needs its epoll transport. -->
+    <!-- In 3.10, Netty is an optional dependency, but TLS needs it. A TLS client port also needs its epoll transport.
+         That release is built for Netty 4.1. -->
     <profile>
       <id>netty</id>
       <activation>
