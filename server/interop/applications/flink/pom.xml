@@ -10,8 +10,9 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-clients</artifactId>
-      <version>1.20.3</version>
+      <version>2.3.0</version>
     </dependency>
+    <!-- Flink has version 1.7 of the API, which ignores a newer provider and then logs nothing. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>

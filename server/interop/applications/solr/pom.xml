@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Solr with its test framework, which has the only Solr server that Maven can fetch. -->
+<!-- Solr with its test framework, which has the only Solr server that Maven can fetch. Maven cannot read the POM of solr-core 10.0.0. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>troupe</groupId>

@@ -1,6 +1,5 @@
 package applications;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cloud.client.ServiceInstance;
@@ -8,7 +7,8 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.zookeeper.serviceregistry.ServiceInstanceRegistration;
 import org.springframework.cloud.zookeeper.serviceregistry.ZookeeperServiceRegistry;
 import org.springframework.context.ApplicationContext;
-import org.springframework.web.client.RestTemplate;
+import org.springframework.web.client.RestClient;
+import tools.jackson.databind.JsonNode;
 
 /** A web service that registers itself. An item is a further name, under which a client finds the service and checks its health. */
 public final class Main extends Driver {
@@ -31,8 +31,8 @@ public final class Main extends Driver {
             ServiceInstanceRegistration.builder().defaultUriSpec().name(item).address(shop.getHost()).port(shop.getPort()).build());
 
         // A service that is down responds with 503, which throws an exception.
-        JsonNode health = new RestTemplate().getForObject(find(item).getUri() + "/actuator/health", JsonNode.class);
-        equal(health.at("/components/zookeeper/status").asText(), "UP");
+        JsonNode health = RestClient.create().get().uri(find(item).getUri() + "/actuator/health").retrieve().body(JsonNode.class);
+        equal(health.at("/components/zookeeper/status").asString(), "UP");
     }
 
     private ServiceInstance find(String name) {
