@@ -50,7 +50,7 @@ type command struct {
 	withdraw bool
 	loss     string
 	dirs     []string
-	with     []uint
+	with     []int
 }
 
 // New returns the recover command.
@@ -69,7 +69,7 @@ func New() *cobra.Command {
 	c.Flags = operate.Add(c.cmd, true)
 	c.cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "only check whether recovery is possible; change nothing")
 	c.cmd.Flags().StringArrayVar(&c.dirs, "data-dir", nil, "the `dataDir` of a stopped server; can be repeated")
-	c.cmd.Flags().UintSliceVar(&c.with, "with", nil, "`ids` of stopped servers on other machines that still have their data")
+	c.cmd.Flags().IntSliceVar(&c.with, "with", nil, "`ids` of stopped servers on other machines that still have their data")
 	c.cmd.Flags().BoolVar(&c.withdraw, "withdraw", false, "remove the recovery order stored in the data directory of a stopped server")
 	c.cmd.Flags().StringVar(&c.loss, "accept-loss", "", "give up the transactions in this `range` of a missing log, as --dry-run prints it")
 	return c.cmd

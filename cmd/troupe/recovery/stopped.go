@@ -36,7 +36,7 @@ type dataDir struct {
 // stopped compares the data directories of stopped servers and stores the recovery order in the one with the newest data.
 func (c *command) stopped(ctx context.Context, configs []string) error {
 	for _, id := range c.with {
-		if id == 0 || id > messages.MaxServerID {
+		if id < 1 || id > messages.MaxServerID {
 			return operate.UsageError{Err: fmt.Errorf("recover: invalid --with %d: server ids range from 1 to %d", id, messages.MaxServerID)}
 		}
 	}
