@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto"
 	"crypto/fips140"
+	"crypto/mldsa"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -98,7 +99,7 @@ func Parse(file []byte, password string) (c Contents, err error) {
 // each of them becomes an additional key.
 func (c *Contents) addKey(key crypto.PrivateKey, certs []*x509.Certificate) error {
 	signer, ok := key.(crypto.Signer)
-	if !ok {
+	if _, isMLDSA := key.(*mldsa.PrivateKey); !ok || isMLDSA { // certpath rejects ML-DSA
 		return fmt.Errorf("private key type %T is not usable for TLS", key)
 	}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
@@ -112,6 +113,8 @@ func (c *Contents) addKey(key crypto.PrivateKey, certs []*x509.Certificate) erro
 		}
 	}
 	switch {
+	case len(c.Keys) == before && len(c.Omitted) > 0:
+		return fmt.Errorf("no usable certificate for the private key: %w", c.Omitted[0])
 	case len(certs) == 0:
 		return errors.New("no certificate found for the private key")
 	case len(c.Keys) == before:
