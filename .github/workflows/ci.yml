@@ -68,12 +68,28 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 26
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: dtolnay/rust-toolchain@stable # for Rust's client libraries
         if: matrix.step == 'interop'
       - uses: mamba-org/setup-micromamba@v3 # these steps install programs from conda-forge
-        if: matrix.step == 'chart' || matrix.step == 'bucket'
+        if: contains(fromJSON('["bucket", "chart", "encoded", "interop"]'), matrix.step)
         with:
           init-shell: none
+      - name: Install Python and GCC for the clients, because Debian's are too old
+        if: matrix.step == 'encoded' || matrix.step == 'interop'
+        run: |
+          micromamba create -y -p /opt/clients -c conda-forge "python=$(cat .python-version)" gcc_impl_linux-64=16
+          ln -s /opt/clients/bin/python3 /usr/local/bin/python3
+          cat >/usr/local/bin/gcc <<'SCRIPT'
+          #!/bin/sh
+          lib=/usr/lib/x86_64-linux-gnu # the clients use Debian's headers and libraries
+          exec /opt/clients/bin/x86_64-conda-linux-gnu-gcc --sysroot=/ -isystem /usr/include/x86_64-linux-gnu \
+            -B$lib -L$lib -Wl,-rpath-link,$lib "$@"
+          SCRIPT
+          chmod +x /usr/local/bin/gcc
       # A cache cannot be changed, so each run on main saves one under a new key, and the next run restores the newest.
       - uses: actions/cache/restore@v5
         id: cache

@@ -36,7 +36,9 @@ jobs:
         if: matrix.step == 'applications'
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
+      - uses: actions/setup-python@v6 # reads .python-version
+        if: matrix.step == 'applications'
       - if: matrix.step != 'chaos' && matrix.step != 'kill'
         run: .ci/run ${{ matrix.step }}
       - name: Run chaos and kill as root, because partitions and power failures need namespaces
