@@ -56,6 +56,7 @@ func TestEveryUseOfAForbiddenAlgorithmIsKnown(t *testing.T) {
 		"github.com/pavlo-v-chernykh/keystore-go":  "TestKeystores",
 		"software.sslmate.com/src/go-pkcs12":       "TestCommands",
 		"github.com/jcmturner/gokrb5":              "TestFIPSMode in the package gssapi",
+		"github.com/lithammer/shortuuid":           "the actor library creates only random ids",
 		"github.com/google/uuid":                   "the actor library creates only random ids",
 	}
 	forbidden := []string{"crypto/sha1", "crypto/md5", "crypto/des", "crypto/rc4", "crypto/dsa"}

@@ -39,7 +39,7 @@ func Entry(title, body string, o Options) string {
 }
 
 func parse(source []byte) ast.Node {
-	return parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
+	return parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
 }
 
 // blocks returns the lines of parent's children. If spaced is set, an empty line separates them.
