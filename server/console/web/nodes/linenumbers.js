@@ -42,7 +42,7 @@ export function numbering(draw, line = 1, continued = false) {
 function split(text, maxLength) {
   /** @type {Piece[]} */
   const pieces = [];
-  for (let at = 0, line = 1; at < text.length; ) {
+  for (let at = 0, line = 1; at < text.length;) {
     let end = at;
     let lines = 0;
     for (; lines < maxBlockLines && end < text.length; lines++) {
