@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- YARN's resource manager. The manual has the settings of 3.4: YARN 3.5 needs yarn.resourcemanager.zk-address. -->
+<!-- YARN's resource manager. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>troupe</groupId>
@@ -10,17 +10,17 @@
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-common</artifactId>
-      <version>3.4.3</version>
+      <version>3.5.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-yarn-server-resourcemanager</artifactId>
-      <version>3.4.3</version>
+      <version>3.5.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-yarn-server-timelineservice</artifactId>
-      <version>3.4.3</version>
+      <version>3.5.0</version>
     </dependency>
   </dependencies>
 </project>
