@@ -125,7 +125,7 @@ func (o origin) peerUser(_, _ netip.AddrPort) (int, error) {
 const everything = "psvzoerfdn"
 
 // callers lists the classes of routes that each kind of caller may use in four configurations: the default, with an ACL on / that names
-// only ada, with required SASL authentication, and with role lists. The last three make ada an admin in different ways.
+// only ada, with required SASL authentication, and with role lists. The last two make ada an admin.
 var callers = map[string]struct {
 	origin
 	open, rootACL, sasl, roles string
@@ -143,7 +143,7 @@ var callers = map[string]struct {
 	"remote, made-up user":      {origin{remote: true, user: "guest"}, "psvz", "psvz", "psvz", "p"},
 	"viewer":                    {origin{remote: true, user: "vera"}, "psvz", "psvz", "psvz", "psv"},
 	"operator":                  {origin{remote: true, user: "otto"}, "psvz", "psvz", "psvz", "psvzoe"},
-	"admin":                     {origin{remote: true, user: "ada"}, "psvz", everything, everything, everything},
+	"admin":                     {origin{remote: true, user: "ada"}, "psvz", "psvz", everything, everything},
 
 	"client port, owner":            {origin{clientPort: true, host: "page.example"}, "psvzoerfd", "psvzorf", "psvzoer", "ps"},
 	"client port, other local user": {origin{clientPort: true, otherUser: true, user: "guest"}, "ps", "ps", "ps", "ps"},

@@ -72,8 +72,7 @@ func (l *loader) applyAdminAccess() {
 		a.Required = named
 	case a.Required && !named && l.cfg.Access.SuperDigest == "" && l.cfg.SASL.SuperUser == "":
 		l.warnIf("admin.auth", func(string) string {
-			return "no roles are assigned, so only users with all permissions in the ACL of / have access, and only on the admin port: set " +
-				"admin.viewers, admin.operators or admin.admins"
+			return "no roles are assigned, so only stored users with a role have access: set admin.viewers, admin.operators or admin.admins"
 		})
 	case named && !a.Required:
 		l.warnIf("admin.auth", func(string) string {

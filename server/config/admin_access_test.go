@@ -17,7 +17,7 @@ func TestAdminRoles(t *testing.T) {
 		warning string
 	}{
 		{map[string]string{}, false, nil, ""},
-		{map[string]string{"admin.auth": "true"}, true, nil, "all permissions in the ACL of /"},
+		{map[string]string{"admin.auth": "true"}, true, nil, "only stored users with a role"},
 		{map[string]string{"admin.viewers": annHash}, true, []string{annHash}, ""},
 		{map[string]string{"admin.operators": "ip:10.0.0.0/8, x509:CN=ann"}, true, nil, ""},
 		{

@@ -23,8 +23,7 @@ var adminGroup = &keyGroup{
 				"through a proxy that sets this header."),
 		keyBool("admin.auth", "false", func(c *Config) any { return &c.AdminAccess.Required },
 			"Requires a user name and password, or a client certificate, for all HTTP requests except health probes. The superuser has full "+
-				"access, and other users get their roles from admin.viewers, admin.operators and admin.admins. While no role is assigned, "+
-				"users with all permissions in the ACL of / have full access on the admin port.").ours().protects().
+				"access, and other users get their roles from admin.viewers, admin.operators and admin.admins.").ours().protects().
 			means("true if any role is assigned"),
 		keyList("admin.viewers", "", func(c *Config) any { return &c.AdminAccess.Viewers },
 			"Identities with the viewer role, which can read metrics and run read-only admin commands. Entries are written as in an ACL and "+

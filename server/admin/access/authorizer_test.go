@@ -25,7 +25,7 @@ type stillClock struct {
 
 func (c *stillClock) MonoUs() int64 { return c.us }
 
-// setup is an Authorizer with the users super, owner and guest, who all have the password pw.
+// setup is an Authorizer with the superuser super, the admin owner and the user guest, who all have the password pw.
 type setup struct {
 	authorizer *Authorizer
 	clock      *stillClock
@@ -61,6 +61,7 @@ func newSetup(t *testing.T, change func(*Options)) *setup {
 		}
 		return s.root, true
 	}}
+	o.Roles.Admins = []messages.Identity{s.root[1].ID}
 	o.PeerUser = func(_, _ netip.AddrPort) (int, error) { return 0, nil }
 	if change != nil {
 		change(&o)
@@ -111,7 +112,7 @@ func TestCredentials(t *testing.T) {
 		"digest guest:pw":        403,
 		"digest owner":           401,
 		"digest":                 401,
-		"ip":                     403, // a known scheme, but the ACL of / does not grant it anything
+		"ip":                     403, // a known scheme, but the address has no role
 		"x509":                   401,
 		"sasl owner":             401,
 		"world anyone":           401,
@@ -171,8 +172,7 @@ func TestOpenRootACL(t *testing.T) {
 	}
 }
 
-// TestRoles checks that each role includes the lower ones, whether it is granted by name or by address, and that the ACL of /
-// grants none once roles are assigned.
+// TestRoles checks that each role includes the lower ones, whether it is granted by name or by address.
 func TestRoles(t *testing.T) {
 	id := func(credentials string) messages.Identity {
 		digest, err := auth.NewDigest("", "")
@@ -231,11 +231,11 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// TestIdle checks that while the server is not serving, the ACL of / is unknown but the superuser is still recognized.
+// TestIdle checks that while the server is not serving, the ACL of / is unknown but the roles still apply.
 func TestIdle(t *testing.T) {
 	s := newSetup(t, nil)
 	s.idle = true
-	for user, want := range map[string]int{"super": 200, "owner": 503} {
+	for user, want := range map[string]int{"super": 200, "owner": 200, "guest": 403} {
 		if got := s.ask(t, "10.0.0.1", "10.0.0.2", "Authorization", "digest "+user+":pw"); got != want {
 			t.Errorf("%s: %d, want %d", user, got, want)
 		}
@@ -245,8 +245,10 @@ func TestIdle(t *testing.T) {
 // TestForwardedFor checks that X-Forwarded-For is trusted only if configured, and then only its last entry, which the proxy wrote.
 func TestForwardedFor(t *testing.T) {
 	for believed, want := range map[bool]int{false: 403, true: 200} {
-		s := newSetup(t, func(o *Options) { o.ForwardedFor = believed })
-		s.root = []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "ip", ID: "10.9.9.9"}}}
+		s := newSetup(t, func(o *Options) {
+			o.ForwardedFor = believed
+			o.Roles.Admins = []messages.Identity{{Scheme: "ip", ID: "10.9.9.9"}}
+		})
 		got := s.ask(t, "10.0.0.1", "10.0.0.2",
 			"Authorization", "ip", "X-Forwarded-For", "1.2.3.4", "X-Forwarded-For", "5.6.7.8, 10.9.9.9")
 		if got != want {

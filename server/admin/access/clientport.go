@@ -10,8 +10,8 @@ import (
 type clientPortKey struct{}
 
 // WithClientPort marks a request's context as having arrived at the client port. The ids are the identities that the connection has
-// proven. The client port always counts as closed: a caller has only the role that it is assigned, and the ACL of / grants none.
-// The exception is the owner, who has the same rights as on the admin port.
+// proven. The client port always counts as closed: a caller has only the role that it is assigned. The exception is the owner, who
+// has the same rights as on the admin port.
 func WithClientPort(ctx context.Context, ids []messages.Identity) context.Context {
 	return context.WithValue(ctx, clientPortKey{}, ids)
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
-	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -120,6 +119,7 @@ func TestRejectionsWithoutQuorum(t *testing.T) {
 		read := false
 		s := newSetup(t, func(o *Options) {
 			o.Superuser = c.superuser
+			o.Roles = Roles{}
 			o.StoredRootACL = func(*http.Request) ([]messages.ACL, bool) { read = true; return nil, false }
 		})
 		s.idle = true
@@ -160,9 +160,8 @@ func digestID(t *testing.T, credentials string) messages.Identity {
 	return messages.Identity{Scheme: "digest", ID: digest.ID(credentials)}
 }
 
-// TestRootACLGrants checks that a caller who has named itself in the ACL of / gets no role on the client port, and none on the admin port
-// once any role is assigned.
-func TestRootACLGrants(t *testing.T) {
+// TestRootACLGrantsNoRole checks that a caller who has named itself in the ACL of / gets no role, and learns how to get one.
+func TestRootACLGrantsNoRole(t *testing.T) {
 	other := []messages.Identity{digestID(t, "other:pw")}
 	for name, roles := range map[string]Roles{
 		"none": {}, "viewers": {Viewers: other}, "operators": {Operators: other}, "admins": {Admins: other},
@@ -175,31 +174,18 @@ func TestRootACLGrants(t *testing.T) {
 					r := requestFrom(ctx, "10.0.0.1")
 					r.Header.Set("Authorization", header)
 					_, f := s.authorizer.Authorize(r, Rule{Need: Admin})
-					if want := header == "digest super:pw" || port == "admin" && name == "none"; (f == nil) != want {
+					if want := header == "digest super:pw"; (f == nil) != want {
 						t.Errorf("%q on the %s port with the list %s, closed %v: rejection %+v", header, port, name, closed, f)
 					}
-					if f != nil && strings.Contains(f.Text, "permissions on /") {
-						t.Errorf("%q on the %s port with the list %s is advised to use the ACL: %s", header, port, name, f.Text)
+					if f == nil {
+						continue
+					}
+					namesKeys := strings.Contains(f.Text, "superUser or DigestAuthenticationProvider.superDigest")
+					if !namesKeys || strings.Contains(f.Text, "admin.admins makes every caller need a role") == closed {
+						t.Errorf("%q on the %s port with the list %s, closed %v: wrong advice: %s", header, port, name, closed, f.Text)
 					}
 				}
 			}
-		}
-	}
-}
-
-// TestRootACLGrantsNoRoleWithStoredUsers checks that any stored user turns the ACL of / off as a source of roles, even if none is an admin.
-func TestRootACLGrantsNoRoleWithStoredUsers(t *testing.T) {
-	directory := new(users.Directory)
-	s := newSetup(t, func(o *Options) { withSASL(t, o); o.Auth.SASL().Users = directory })
-	s.root = []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "sasl", ID: "amy"}}}
-	ask := func() int { return s.ask(t, "10.0.0.1", "10.0.0.2", "Authorization", basic("amy:sasl-pw")) }
-	if got := ask(); got != http.StatusOK {
-		t.Fatalf("without stored users: status %d", got)
-	}
-	for _, u := range []users.User{{Name: "amy", Role: users.None}, {Name: "amy", Role: users.Operator}, {Name: "bob", Role: users.Viewer}} {
-		directory.Set(new(users.Table).With(u))
-		if got := ask(); got != http.StatusForbidden {
-			t.Errorf("with the stored %s %s: status %d", u.Role, u.Name, got)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (z *Authorizer) explain(c *Caller, rule Rule) *Rejection {
 		z.loginFailed(c)
 	}
 	switch {
-	case c.rootACL == nil && !c.refused && c.granted == Nobody && (z.rootGrants(c) || c.owner && !z.o.Closed):
+	case c.rootACL == nil && !c.refused && c.granted == Nobody && c.owner && !z.o.Closed:
 		return &Rejection{Status: http.StatusServiceUnavailable, Text: sentences(notServing, z.remedy(c, rule)), code: errcode.NoLeader}
 	case !valid && (c.refused || c.basic) && fips140.Enforced():
 		return &Rejection{Status: http.StatusUnauthorized, Text: "Not authenticated: the login is wrong, or FIPS 140-only mode forbids its hash"}
@@ -85,8 +85,6 @@ func (z *Authorizer) explain(c *Caller, rule Rule) *Rejection {
 	text := "Not authorized: this requires the role " + rule.Need.String()
 	if c.granted > Nobody {
 		text += ", but the caller has the role " + c.granted.String()
-	} else if z.rootGrants(c) {
-		text += " or all permissions on /"
 	}
 	return &Rejection{Status: http.StatusForbidden, Text: sentences(text, z.remedy(c, rule))}
 }
@@ -109,19 +107,22 @@ func (z *Authorizer) explainAnonymous(c *Caller, rule Rule) *Rejection {
 
 // remedy explains how a caller can get access.
 func (z *Authorizer) remedy(c *Caller, rule Rule) string {
-	grant := "The role is granted to the superuser and to the users in admin." + rule.Need.String() + "s"
+	list := "admin." + rule.Need.String() + "s"
+	grant := "The role is granted to the superuser (superUser or DigestAuthenticationProvider.superDigest) and to the users in " + list
 	if z.o.Auth.StoredUsers().Table() != nil {
 		grant += ", and with `troupe user passwd NAME --role " + rule.Need.String() + "`"
 	}
-	switch {
-	case z.o.Closed:
+	if z.o.Closed {
 		return grant
+	}
+	grant = sentences(grant, "Setting "+list+" makes every caller need a role")
+	switch {
 	case c.obstacle != "":
 		return sentences(grant, c.obstacle)
 	case rule.Data && !z.loggedIn(c):
 		return sentences(grant, "Clients must authenticate with "+strings.Join(z.o.RequiredSchemes, " or ")+
 			", so local users need such a login too")
-	case c.owner || rule.Exempt < Owner && c.rootACL != nil && !z.ownsRoot(c.rootACL, nil, true):
+	case c.owner || rule.Exempt < Owner && c.rootACL != nil && !z.ownsRoot(c.rootACL, nil):
 		return grant
 	}
 	return sentences(grant, "Alternatively, connect to localhost on the server's machine, as root or as the user that runs the server")

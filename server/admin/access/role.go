@@ -22,28 +22,18 @@ const (
 // String returns the name of the role as used in the configuration.
 func (r Role) String() string { return [...]string{"nobody", "viewer", "operator", "admin"}[r] }
 
-// Roles lists the identities that are granted each role. The superuser is an admin without being listed. While all lists are empty, so
-// are callers on the admin port who have all permissions on /.
+// Roles lists the identities that are granted each role. The superuser is an admin without being listed.
 type Roles struct {
 	Viewers, Operators, Admins []messages.Identity
 }
 
-// grant returns the role that some of a caller's identities have through the role lists, as the superuser or through the ACL of /.
+// grant returns the role that some of a caller's identities have through the role lists or as the superuser. No ACL grants a role, because
+// clients can change ACLs.
 func (z *Authorizer) grant(c *Caller, ids []messages.Identity) Role {
-	if c.authenticated && (auth.IsSuper(ids) || z.rootGrants(c) && z.ownsRoot(c.rootACL, ids, false)) {
+	if c.authenticated && auth.IsSuper(ids) {
 		return Admin
 	}
 	return z.listed(c, ids)
-}
-
-// rootGrants reports whether the ACL of / can make a caller an admin. Every client may rewrite that ACL while it is open, so it counts only
-// where ZooKeeper's snapshot and restore commands rely on it: on the admin port, and only until roles are assigned.
-func (z *Authorizer) rootGrants(c *Caller) bool { return !c.clientPort && !z.rolesAssigned() }
-
-// rolesAssigned reports whether roles are given by name, in a role list or to stored users.
-func (z *Authorizer) rolesAssigned() bool {
-	r := z.o.Roles
-	return len(r.Viewers)+len(r.Operators)+len(r.Admins) > 0 || z.o.Auth.StoredUsers().Table() != nil
 }
 
 // listed returns the highest role that the configured lists or the stored users grant to any of ids. On the client port, world:anyone
@@ -76,16 +66,15 @@ func (z *Authorizer) hasUsers(need Role) bool {
 	return z.o.Superuser || z.o.Auth.StoredUsers().Table().HasAdmin()
 }
 
-// ownsRoot reports whether ids have all permissions in the ACL of /. Entries for world:anyone count only if world is set. They must not
-// count for callers in general, because anyone can make up a user name and the nodes below / may have stricter ACLs.
-func (z *Authorizer) ownsRoot(acl []messages.ACL, ids []messages.Identity, world bool) bool {
+// ownsRoot reports whether ids have all permissions in the ACL of /.
+func (z *Authorizer) ownsRoot(acl []messages.ACL, ids []messages.Identity) bool {
 	if auth.IsSuper(ids) {
 		return true
 	}
 	for bit := messages.Perm(1); bit <= messages.PermAll; bit <<= 1 {
 		var named []messages.Identity
 		for _, entry := range acl {
-			if entry.Perms&bit != 0 && (world || entry.ID.Scheme != messages.SchemeWorld) {
+			if entry.Perms&bit != 0 {
 				named = append(named, entry.ID)
 			}
 		}

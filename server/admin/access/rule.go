@@ -45,7 +45,7 @@ func (z *Authorizer) exempt(c *Caller, rule Rule) bool {
 	case !c.authenticated && (c.refused || rule.Exempt == OwnerWithAnyUser):
 		return false
 	}
-	return z.ownsRoot(c.rootACL, c.IDs, true)
+	return z.ownsRoot(c.rootACL, c.IDs)
 }
 
 // loggedIn reports whether a caller satisfies the client port's authentication requirement, if there is one.

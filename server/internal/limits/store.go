@@ -65,7 +65,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 	}}, nil
 }
 
-// isAdmin reports whether a client has the admin role. The ACL of / does not count, because a client could put itself there.
+// isAdmin reports whether a client has the admin role.
 func (s *store) isAdmin(ids []messages.Identity) bool {
 	return auth.IsSuper(ids) || s.env.Auth.Listed(s.admins, ids) || s.env.Auth.StoredRole(ids) == users.Admin
 }
