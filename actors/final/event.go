@@ -10,7 +10,19 @@ import (
 // them. With less output, the saved copying is not worth an extra system call.
 const shareAfter = 8 << 10
 
-// `event` queues a watch event for a connection.
+// eventIfAllowed queues a watch event if the client may read the node, and reports whether it did. acl is the ACL of the node at path.
+// Every event for a client must pass through this method.
+func (enc *encoder) eventIfAllowed(c *connState, zxid int64, e messages.EventType, path string, acl []messages.ACL) bool {
+	allowed := enc.auth.Allowed(acl, messages.PermRead, c.identities) ||
+		(e == messages.EventNodeDataChanged && enc.hasPublicStat(path)) ||
+		enc.allowedAsOwner(path, acl, messages.PermRead, c.identities)
+	if allowed {
+		enc.event(c, zxid, e, path)
+	}
+	return allowed
+}
+
+// `event` queues a watch event without a check.
 func (enc *encoder) event(c *connState, zxid int64, e messages.EventType, path string) {
 	enc.touch(c)
 	enc.metrics.WatchBytes.Add(int64(len(path)))

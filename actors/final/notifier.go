@@ -50,11 +50,9 @@ func (nt *notifier) notify(conn messages.ConnID, e messages.EventType, path stri
 	if e == messages.EventNodeChildrenChanged {
 		acl, count = nt.change.ParentACL, &nt.childEvents
 	}
-	public := e == messages.EventNodeDataChanged && nt.hasPublicStat(path)
-	if !public && !nt.auth.Allowed(acl, messages.PermRead, c.identities) && !nt.allowedAsOwner(path, acl, messages.PermRead, c.identities) {
+	if !nt.replies.eventIfAllowed(c, int64(nt.tree.LastZxid()), e, path, acl) {
 		return
 	}
 	c.lastEvent = nt.tree.LastZxid()
-	nt.replies.event(c, int64(c.lastEvent), e, path)
 	*count++
 }

@@ -139,8 +139,13 @@ func (f *Processor) ConnClosed(m *messages.ConnClosed) (more bool) {
 
 // ConnIdentities records the identities of a connection's client, which receives watch events only for nodes that it may read.
 func (f *Processor) ConnIdentities(m *messages.ConnIdentities) {
-	if c := f.conns.record(m.Conn); c != nil {
-		c.addIdentities(m.Identities)
+	c := f.conns.record(m.Conn)
+	if c == nil || c.closed {
+		return
+	}
+	c.addIdentities(m.Identities)
+	if len(c.withheld.watches) > 0 {
+		f.watches.retryWithheld(c)
 	}
 }
 

@@ -1,6 +1,7 @@
 package final
 
 import (
+	"strings"
 	"unsafe"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -98,20 +99,72 @@ func (ws *watchSet) restoreOneShots(c *connState, kind int, l *pathList, seen in
 		}
 		hints := ws.tree.Prefetch(len(paths), func(i int) string { return paths[i] })
 		for i, path := range paths {
-			switch n, exists := finder.Lookup(ws.tree, path, hints[i]); {
-			case kind == existWatches && exists:
-				ws.replies.event(c, noZxid, messages.EventNodeCreated, path)
-			case kind != existWatches && !exists:
-				ws.replies.event(c, noZxid, messages.EventNodeDeleted, path)
-			case kind == dataWatches && int64(n.Mzxid()) > seen:
-				ws.replies.event(c, noZxid, messages.EventNodeDataChanged, path)
-			case kind == childWatches && int64(n.Pzxid()) > seen:
-				ws.replies.event(c, noZxid, messages.EventNodeChildrenChanged, path)
-			case kind == childWatches:
-				ws.table.AddChild(c.id, path)
-			default:
-				ws.table.AddData(c.id, path)
-			}
+			n, exists := finder.Lookup(ws.tree, path, hints[i])
+			ws.restoreOneShot(c, oneShot{kind, path}, n, exists, seen)
 		}
 	}
+}
+
+// oneShot is an entry of one of the first three lists.
+type oneShot struct {
+	kind int
+	path string
+}
+
+// restoreOneShot sets a watch, or fires it if its node n has changed since the zxid `seen`.
+func (ws *watchSet) restoreOneShot(c *connState, w oneShot, n tree.Node, exists bool, seen int64) {
+	var e messages.EventType
+	switch {
+	case w.kind == existWatches && exists:
+		e = messages.EventNodeCreated
+	case w.kind != existWatches && !exists:
+		e = messages.EventNodeDeleted
+	case w.kind == dataWatches && int64(n.Mzxid()) > seen:
+		e = messages.EventNodeDataChanged
+	case w.kind == childWatches && int64(n.Pzxid()) > seen:
+		e = messages.EventNodeChildrenChanged
+	case w.kind == childWatches:
+		ws.table.AddChild(c.id, w.path)
+		return
+	default:
+		ws.table.AddData(c.id, w.path)
+		return
+	}
+	var acl []messages.ACL // a missing node is open: every client can learn that it is missing
+	if exists {
+		acl = n.ACL()
+	}
+	if !ws.replies.eventIfAllowed(c, noZxid, e, w.path, acl) {
+		c.withheld.add(w)
+	}
+}
+
+// maxWithheldBytes limits the memory of one connection's withheld watches. Further ones are dropped, as ZooKeeper drops all of them.
+const maxWithheldBytes = 256 << 10
+
+// withheldWatches are restored watches that are due, but whose nodes the client may not read. They wait for its next login, because aiozk
+// restores its watches before the application can repeat its addauth.
+type withheldWatches struct {
+	watches []oneShot
+	bytes   int
+}
+
+func (h *withheldWatches) add(w oneShot) {
+	size := int(unsafe.Sizeof(w)) + len(w.path)
+	if h.bytes+size <= maxWithheldBytes {
+		h.watches = append(h.watches, oneShot{w.kind, strings.Clone(w.path)})
+		h.bytes += size
+	}
+}
+
+// retryWithheld restores the withheld watches of a client that has logged in.
+func (ws *watchSet) retryWithheld(c *connState) {
+	defer ws.replies.closeOnPanic(c, &watchEvent, markOf(c))
+	watches := c.withheld.watches
+	c.withheld = withheldWatches{}
+	for _, w := range watches {
+		n, exists := ws.tree.LookupString(w.path)
+		ws.restoreOneShot(c, w, n, exists, noZxid)
+	}
+	ws.limitRestoredWatches(c)
 }

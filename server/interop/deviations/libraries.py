@@ -7,6 +7,7 @@ A driver reads lines `KEY VERB SESSION ARGUMENT NUMBER` and executes them concur
     set      PATH     SIZE
     multi    PATH     SIZE      a set inside a multi
     auth     SECRET   0         adds a digest identity
+    watch    PATH     0         reads a node and waits until its value changes; only libraries that restore their watches have it
 
 Some drivers have further idioms for a multi, with the same arguments; refusals.py lists them.
 
@@ -14,12 +15,14 @@ A driver prints `KEY ok VALUE` or `KEY error CODE`. CODE is the number of the er
 if it has none.
 """
 
+import contextlib
 import itertools
 import os
 import socket
 import struct
 import subprocess
 import threading
+from collections.abc import Iterator
 from concurrent.futures import Future
 
 from harness import eventually
@@ -57,6 +60,8 @@ class Spy:
         self.early_pings = 0  # replies that have overtaken another one
         self._port = port
         self._lock = threading.Lock()
+        self._gate = threading.Lock()  # new connections wait while it is held
+        self._sockets = []
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.address = "127.0.0.1:%d" % self._listener.getsockname()[1]
         threading.Thread(target=self._accept, daemon=True).start()
@@ -66,6 +71,15 @@ class Spy:
         self._port = None
         self._retired.append(self)
 
+    @contextlib.contextmanager
+    def offline(self) -> Iterator[None]:
+        """Closes the connections, and delays new ones until the block ends."""
+        with self._gate:
+            for connection in self._sockets:
+                with contextlib.suppress(OSError):
+                    connection.shutdown(socket.SHUT_RDWR)
+            yield
+
     def _accept(self):
         while port := self._port:
             client, _ = self._listener.accept()
@@ -73,7 +87,9 @@ class Spy:
                 threading.Thread(target=self._serve, args=(client, port), daemon=True).start()
 
     def _serve(self, client, port):
-        server, pending = socket.create_connection(("127.0.0.1", port)), []
+        with self._gate:
+            server, pending = socket.create_connection(("127.0.0.1", port)), []
+            self._sockets += [client, server]
         if client.recv(4, socket.MSG_PEEK | socket.MSG_WAITALL) == b"srvr":  # aiozk requests the version before each connection
             with client, server:
                 server.sendall(client.recv(64))

@@ -6,6 +6,7 @@ import os
 import harness
 import libraries
 import refusals
+import restored
 import table
 from servers import Server
 
@@ -73,6 +74,7 @@ for entry in table.ROWS:
     register(entry[0].__name__, lambda entry=entry: run_row(*entry))
 for refusal in refusals.ROWS:
     register(refusal.name, lambda refusal=refusal: run_refusal(refusal))
+register("restored_watch", lambda: run_row(restored.restored_watch_on_private_node, restored.WANT, {}, False))
 register("ping_after_idle_period", lambda: run_raw(table.ping_after_idle_period))
 for library, why in missing.items():
     register(library, lambda why=why: skip(why))

@@ -24,6 +24,15 @@ public class Driver {
             case "get" -> {
                 return new String(zk.getData(argument, false, null));
             }
+            case "watch" -> {
+                CountDownLatch changed = new CountDownLatch(1);
+                zk.getData(argument, event -> {
+                    if (event.getPath() != null) {
+                        changed.countDown();
+                    }
+                }, null);
+                changed.await();
+            }
             case "set" -> zk.setData(argument, new byte[number], -1);
             case "multi" -> zk.multi(List.of(Op.setData(argument, new byte[number], -1)));
             case "async" -> {

@@ -39,6 +39,23 @@ static void on_completion(int code, const void *data) {
     sem_post(&completion->done);
 }
 
+static void on_change(zhandle_t *handle, int type, int state, const char *path, void *changed) {
+    if (type == ZOO_CHANGED_EVENT) {
+        sem_post(changed);
+    }
+}
+
+static int watch(zhandle_t *handle, const char *path) {
+    sem_t changed;
+    sem_init(&changed, 0, 0);
+    struct Stat stat;
+    int code = zoo_wexists(handle, path, on_change, &changed, &stat);
+    if (code == ZOK) {
+        sem_wait(&changed);
+    }
+    return code;
+}
+
 static int multi(zhandle_t *handle, const struct command *c) {
     zoo_op_t ops[3];
     zoo_op_result_t results[3];
@@ -68,6 +85,9 @@ static int execute(const struct command *c, char *value, int size) {
     }
     if (strcmp(c->verb, "get") == 0) {
         return zoo_get(s->handle, c->argument, 0, value, &size, NULL);
+    }
+    if (strcmp(c->verb, "watch") == 0) {
+        return watch(s->handle, c->argument);
     }
     if (strcmp(c->verb, "set") == 0) {
         return zoo_set(s->handle, c->argument, zeros, c->number, -1);

@@ -12,6 +12,10 @@ const verbs = {
       return zk;
     },
     get: (zk, path, size, done) => submitted(done, zk.a_get(path, false, (code, text, stat, data) => done(named(code, text), data))),
+    watch(zk, path, size, done) {
+      const onEvent = (type) => type === library.constants.ZOO_CHANGED_EVENT && done(null);
+      submitted(done, zk.aw_get(path, onEvent, (code) => submitted(done, code)));
+    },
     set: (zk, path, size, done) => submitted(done, zk.a_set(path, Buffer.alloc(size), -1, (code, text) => done(named(code, text)))),
     auth: (zk, secret, size, done) => submitted(done, zk.add_auth("digest", secret, (code, text) => done(named(code, text)))),
   },
@@ -23,6 +27,7 @@ const verbs = {
       return zk;
     },
     get: (zk, path, size, done) => zk.getData(path, (error, data) => done(error?.code, data)),
+    watch: (zk, path, size, done) => zk.getData(path, () => done(null), (error) => submitted(done, error?.code)),
     set: (zk, path, size, done) => zk.setData(path, Buffer.alloc(size), (error) => done(error?.code)),
     multi: (zk, path, size, done) => zk.transaction().setData(path, Buffer.alloc(size)).commit((error) => done(error?.code)),
     auth(zk, secret, size, done) {

@@ -20,6 +20,10 @@ async def execute(verb, name, argument, number):
         await sessions[name].start()
     elif verb == "get":
         return (await sessions[name].get_data(argument)).decode()
+    elif verb == "watch":
+        changed = sessions[name].wait_for_events([aiozk.WatchEvent.DATA_CHANGED], argument)
+        await sessions[name].get_data(argument, watch=True)
+        await changed
     elif verb == "set":
         await sessions[name].set_data(argument, b"x" * number, force=True)
     elif verb == "multi":

@@ -42,6 +42,11 @@ func (c command) execute() (value []byte, err error) {
 	switch c.verb {
 	case "get":
 		value, _, err = conn.Get(c.argument)
+	case "watch":
+		var changed <-chan zk.Event
+		if _, _, changed, err = conn.GetW(c.argument); err == nil {
+			err = (<-changed).Err
+		}
 	case "set":
 		_, err = conn.Set(c.argument, make([]byte, c.number), -1)
 	case "multi":

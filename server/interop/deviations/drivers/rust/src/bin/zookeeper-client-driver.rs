@@ -27,6 +27,7 @@ impl Session {
     async fn call(&self, verb: &str, argument: &str, data: &[u8]) -> Result<Vec<u8>, Error> {
         match verb {
             "get" => return Ok(self.0.get_data(argument).await?.0),
+            "watch" => _ = self.0.get_and_watch_data(argument).await?.2.changed().await,
             "set" => _ = self.0.set_data(argument, data, None).await?,
             "auth" => self.0.auth("digest", argument.as_bytes()).await?,
             _ => {
