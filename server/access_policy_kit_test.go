@@ -21,6 +21,7 @@ type policyKit struct {
 	member  *servertest.Member
 	clients map[string]*client.Client
 	admin   *client.Client
+	store   *client.Client // has the identity of the user store
 	names   int
 }
 
@@ -54,6 +55,10 @@ func newPolicyKit(t *testing.T, keys ...string) *policyKit {
 		t.Cleanup(func() { _ = c.Close() })
 		k.clients[name] = c
 	}
+	store, err := env.Connect(t.Context(), "127.0.0.1", []messages.Identity{messages.UserStore()})
+	k.must(err)
+	t.Cleanup(func() { _ = store.Close() })
+	k.store = store
 	k.admin = k.clients["admin"]
 	k.place("/", "admin:cdrwa")
 	return k
@@ -125,9 +130,28 @@ func (k *policyKit) place(path, acl string) string {
 	if _, err := k.admin.Create(k.t.Context(), path, nil, client.Persistent); !errors.Is(err, messages.ErrNodeExists) {
 		k.must(err)
 	}
+	if strings.Contains(acl, "world") {
+		defer k.hideSubtrees()()
+	}
 	_, err := k.admin.SetACL(k.t.Context(), path, parsePolicyACL(acl), -1)
 	k.must(err)
 	return path
+}
+
+// hideSubtrees empties the record of the subtrees until its result is called, so that a test can store an ACL that opens one.
+func (k *policyKit) hideSubtrees() (restore func()) {
+	ctx := k.t.Context()
+	record, _, err := k.store.Get(ctx, messages.SubtreesPath)
+	if errors.Is(err, messages.ErrNoNode) {
+		return func() {}
+	}
+	k.must(err)
+	set := func(value []byte) {
+		_, err := k.store.Set(ctx, messages.SubtreesPath, value, -1)
+		k.must(err)
+	}
+	set(nil)
+	return func() { set(record) }
 }
 
 // outcome describes the error of a write or, if there is none, the node's ACL.

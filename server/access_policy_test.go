@@ -30,7 +30,7 @@ func TestAccessPolicy(t *testing.T) {
 		d.MaybeScanArgs(t, "acl", &acl)
 		for _, input := range strings.Fields(d.Input) {
 			switch d.Cmd {
-			case "create", "setACL", "put":
+			case "create", "setACL", "setChildACL", "put":
 				out.WriteString(byActor(input, func(actor string, sealed bool) string {
 					return k.write(d.Cmd, actor, k.place(k.newPath(roots[sealed]), acl), input)
 				}))
@@ -68,6 +68,9 @@ func (k *policyKit) write(operation, actor, path, sent string) string {
 	ctx, c, acl := k.t.Context(), k.clients[actor], parsePolicyACL(strings.ReplaceAll(sent, "self", actor))
 	var err error
 	switch operation {
+	case "setChildACL":
+		path = k.place(path+"/child", "owner:cdrwa,outsider:cdrwa")
+		_, err = c.SetACL(ctx, path, acl, -1)
 	case "setACL":
 		_, err = c.SetACL(ctx, path, acl, -1)
 	case "create":

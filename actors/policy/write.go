@@ -54,7 +54,7 @@ func (c *Client) CreateACL(n *Create) []messages.ACL {
 		if byShare {
 			acl = c.guestACL(s, acl)
 		}
-		acl = c.SetACL(n.Path, acl)
+		acl = c.sealedACL(s, acl)
 	}
 	if len(n.Sent) == 1 && isCreator(n.Sent[0]) && n.Sent[0].Perms == messages.PermAll && slices.Equal(n.Root, n.Parent) {
 		// The creator's ACL is a default too, but also protects secrets. It admits only the users with full access to the whole subtree.
@@ -72,11 +72,19 @@ func (c *Client) CreateACL(n *Create) []messages.ACL {
 	return c.keepCreator(owner, acl, n.Parent, withheld)
 }
 
-// SetACL returns the ACL that a permitted setACL stores, given the result of Expand. It is literal, unless the subtree is sealed. Then
-// the owner gets the permissions of the entries that match the client, and the others are dropped. Digests remain, because they are
-// secrets with which an application restricts its own sessions.
-func (c *Client) SetACL(path string, acl []messages.ACL) []messages.ACL {
-	s := c.Subtrees.At(path)
+// SetACL returns the ACL that a permitted setACL stores, given the result of Expand. A library's default is replaced as in a create, but
+// also below a parent that is open. Any other entry is literal unless the subtree is sealed, so that an application can fence by ACL.
+func (c *Client) SetACL(path string, acl, parent []messages.ACL) []messages.ACL {
+	root, _ := c.Subtrees.Find(path)
+	if !messages.IsOpenACL(acl) {
+		acl = c.sealedACL(c.Subtrees[root], acl)
+	}
+	return c.Subtrees.NodeACL(path, acl, c.Subtrees.NodeACL(root, parent, nil))
+}
+
+// sealedACL applies the seal of s, if it has one. The owner gets the permissions of the entries that match the client, and the others are
+// dropped. Digests remain, because they are secrets with which an application restricts its own sessions.
+func (c *Client) sealedACL(s users.Subtree, acl []messages.ACL) []messages.ACL {
 	if !s.Sealed || c.IsAdmin() {
 		return acl
 	}

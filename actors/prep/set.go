@@ -54,7 +54,8 @@ func (p *Processor) setACL(r *messages.Request, q *jute.SetACLRequest) (messages
 	if code != messages.ErrOK {
 		return nil, code
 	}
-	acl = p.client(r).SetACL(q.Path, acl)
+	parent, _ := p.pending.get(messages.ParentPath(q.Path))
+	acl = p.client(r).SetACL(q.Path, acl, parent.acl)
 	txn := &messages.SetACLTxn{Path: q.Path, ACL: acl, Version: version}
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code

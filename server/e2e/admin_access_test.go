@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// TestWhoMayTakeSnapshots checks that, as in ZooKeeper 3.9, a snapshot requires all permissions on /, and that others get an error
+// TestWhoMayTakeSnapshots checks that the server's own user needs all permissions on / for a snapshot, and that others get an error
 // status.
 func TestWhoMayTakeSnapshots(t *testing.T) {
 	t.Parallel()

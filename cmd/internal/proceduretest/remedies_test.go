@@ -47,7 +47,7 @@ var remedies = map[string]remedy{
 	}},
 	"user add": {code: "subtree_open", voters: 1, arguments: appUser + " --subtree " + appRoot + " --yes", provoke: func(o *operator) {
 		o.addAppUser()
-		o.troupe("cli", "setAcl", appRoot, "world:anyone:cdrwa")
+		cmdtest.StoreOpenACL(o.t, appRoot, func(args ...string) { o.troupe(args...) })
 	}},
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -51,6 +52,11 @@ func (a applications) fails(args, text string) {
 	if out, err := a.run(args); err == nil || !strings.Contains(out, text) {
 		a.t.Fatalf("troupe %s: %v, want an error with %q in:\n%s", args, err, text, out)
 	}
+}
+
+func (a applications) storeOpenACL(path string) {
+	a.t.Helper()
+	cmdtest.StoreOpenACL(a.t, path, func(args ...string) { a.succeeds(strings.Join(args, " "), "") })
 }
 
 func (a applications) awaitStatus(text string) {
@@ -170,12 +176,15 @@ func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 	a.wantCreate(ann, "/red/a/b/c", nil)
 
 	a.succeeds("cli setAcl /red/a world:anyone:cdrwa", "")
+	a.wantCreate(blue, "/red/a/shared", messages.ErrNoAuth)
+	a.storeOpenACL("/red/a")
+	blue = a.Connect(saslLogin("blue", "secret"))
 	a.succeeds("user add red --subtree /red --max-bytes 1KiB", "enforceQuota=true")
 	a.wantCreate(blue, "/red/a/shared", nil)
 	a.succeeds("cli listquota /red", "byteHardLimit=1024")
 	a.awaitStatus("does not enforce them")
-	a.succeeds("cli setAcl /red world:anyone:cdrwa", "")
 	a.awaitStatus("every client can change a subtree of red")
+	a.succeeds("cli setAcl /red/a world:anyone:cdrwa", "")
 	a.succeeds("user add red --subtree /red --max-nodes 2 --yes", "and its quota is 2")
 	a.wantCreate(blue, "/red/a/closed", messages.ErrNoAuth)
 
@@ -229,7 +238,8 @@ func TestTeamsShareSealAndCopy(t *testing.T) {
 	a.succeeds("user add blue --subtree /blue --share /red", "/red is shared with blue")
 	blue := a.Follower().Connect(saslLogin("blue", "secret"))
 	a.wantCreate(blue, "/red/a", nil)
-	a.succeeds("cli setAcl /red/a sasl:red:cdrwa,world:anyone:cr", "")
+	a.storeOpenACL("/red/a")
+	blue = a.Follower().Connect(saslLogin("blue", "secret"))
 	a.awaitStatus("every client can change a subtree of red")
 	a.succeeds("user add red --subtree /red --sealed --yes", "now private: 1")
 	a.succeeds("user add red --subtree /red", "belongs to red")
@@ -288,11 +298,11 @@ func TestRepeatedSetupOfASubtree(t *testing.T) {
 	t.Parallel()
 	a := startApplications(t, 1)
 	const add = "user add red --password-stdin --subtree /red --sealed"
-	for _, command := range []string{
-		add, "cli create /red/fenced v digest:red:hash:cdrwa", "cli create /red/open", "cli setAcl /red/open world:anyone:cdrwa", add,
-	} {
+	for _, command := range []string{add, "cli create /red/fenced v digest:red:hash:cdrwa", "cli create /red/open"} {
 		a.succeeds(command, "")
 	}
+	a.storeOpenACL("/red/open")
+	a.succeeds(add, "")
 	a.wantACL("/red/open", "red:cdrwa")
 	a.wantACL("/red/fenced", "'digest,'red:hash:cdrwa")
 	a.succeeds(add+" --yes", "")

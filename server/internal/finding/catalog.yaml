@@ -517,7 +517,7 @@
           text: it has a note about the subtrees of users
           next: troupe user list
     - meaning: "*Note.* Every client can change a node near the root of a user's subtree."
-      fix: Repeat its `troupe user add --subtree` with `--sealed`, or check the [application's settings](applications.md).
+      fix: Repeat its `troupe user add --subtree` with `--sealed`, or repeat the node's `setAcl`.
       kinds:
         - code: subtree_open
           text: it has a note about the subtrees of users

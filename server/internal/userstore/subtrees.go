@@ -149,7 +149,7 @@ func (s *store) subtreeFindings() []feature.Finding {
 	return nil
 }
 
-// ownersOfOpen returns the users that have a subtree with an open node. Hadoop and YARN, for example, set such ACLs by default.
+// ownersOfOpen returns the users that have a subtree with an open node. Only stored data can have one: no request opens a node.
 func (s *store) ownersOfOpen(all users.Subtrees) (owners []string) {
 	if view := s.env.View(); view != nil && len(all) > 0 {
 		view.Tree.Read(func(t *tree.Tree) {
