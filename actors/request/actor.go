@@ -78,20 +78,19 @@ func runsStagesBeforePrep(env *stage.Env) bool {
 		slices.ContainsFunc(env.Options.Stages, func(s stage.Custom) bool { return s.StagePlace() == stage.BeforePrep })
 }
 
-// passwords returns the password generator for new sessions.
+// passwords returns the password generator for new sessions. It decides for each session, because this actor outlives a takeover.
 func passwords(env *stage.Env) newPassword {
-	if computesPasswords(env) {
-		return txn.Password
-	}
-	return func(messages.SessionID) []byte {
+	return func(id messages.SessionID) []byte {
+		if computesPasswords(env) {
+			return txn.Password(id)
+		}
 		b := make([]byte, messages.PasswordLength)
 		env.FillRandom(b)
 		return b
 	}
 }
 
-// computesPasswords reports whether new sessions get ZooKeeper-compatible passwords, so that they survive a migration back to
-// ZooKeeper.
+// computesPasswords reports whether new sessions get the passwords that ZooKeeper derives from their ids.
 func computesPasswords(env *stage.Env) bool {
 	switch env.Options.Passwords {
 	case stage.PasswordsZooKeeper:
@@ -99,7 +98,7 @@ func computesPasswords(env *stage.Env) bool {
 	case stage.PasswordsRandom:
 		return false
 	}
-	return env.ZooKeeper != nil || env.Store.FromZooKeeper()
+	return env.ZooKeeper != nil
 }
 
 // openLocally sets up local sessions if they are enabled on this member. Local sessions from an earlier pipeline are kept.

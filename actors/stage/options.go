@@ -50,7 +50,7 @@ type Options struct {
 type Passwords string
 
 const (
-	// PasswordsAuto means PasswordsZooKeeper if the server's data came from ZooKeeper, and PasswordsRandom otherwise. The empty string has
+	// PasswordsAuto means PasswordsZooKeeper while the server follows ZooKeeper, and PasswordsRandom otherwise. The empty string has
 	// the same meaning.
 	PasswordsAuto Passwords = "auto"
 	// PasswordsRandom generates unpredictable passwords, which ZooKeeper would not accept.

@@ -55,7 +55,7 @@ var sessionGroup = &keyGroup{
 		keyWord("session.passwords", "auto", []string{"auto", "random", "zookeeper"}, func(c *Config) any { return &c.Session.Passwords },
 			"How the passwords of new sessions are generated. With `random`, they cannot be predicted. With `zookeeper`, they are derived from "+
 				"the session id as in ZooKeeper, so sessions survive a migration to ZooKeeper (`troupe export`), but anyone who knows a session id "+
-				"can take over that session. `auto` selects `zookeeper` if the server's data was imported from ZooKeeper, and `random` "+
+				"can take over that session. `auto` selects `zookeeper` while the server follows ZooKeeper, and `random` "+
 				"otherwise.").ours(),
 	},
 }

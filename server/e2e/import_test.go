@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path"
@@ -107,6 +108,9 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 		t.Error("the fixture has no ephemeral nodes")
 	}
 	c := s.Connect()
+	if id, password := c.Session(); bytes.Equal(password, txn.Password(id)) {
+		t.Error("the password of a new session follows from its id")
+	}
 	if _, err := c.Create(servertest.Context(t), "/new", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}

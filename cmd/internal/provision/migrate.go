@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -70,7 +69,6 @@ func (c *hostConfig) finishMigration(s *settings) {
 	}
 	c.setJoin(s)
 	c.set("join.address", s.memberAddress(c.host))
-	c.set("session.passwords", cmp.Or(c.get("session.passwords"), "random"))
 	if !s.PlaintextClients {
 		c.set("clientPort", "")
 		c.set("clientPortAddress", "")

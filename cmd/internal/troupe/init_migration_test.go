@@ -32,7 +32,6 @@ func TestFinishedMigrationHasTheUsualSettings(t *testing.T) {
 		}
 		provisionIn(t, dir, "init d --add --out DIR", 1, "during a migration")
 		runCert(t, dir, "init --finish-migration "+flags[1])
-		appendToHosts(t, usualDir, "zoo.cfg", "session.passwords=random\n", "fd00::2") // the default of a new database
 		c, usual := load(dir), load(usualDir)
 		if !maps.Equal(c.SharedSettings(), usual.SharedSettings()) || c.ClientListen() != usual.ClientListen() || !c.Pending() ||
 			len(c.Access.RequiredSchemes()) != len(usual.Access.RequiredSchemes()) || c.Join.Address != usual.Join.Address {

@@ -38,7 +38,7 @@ servers and export the final state from their data directories with --data. If y
 same ensemble, and the directory with the newest history is used.
 
 A session survives only if ZooKeeper accepts its password. ZooKeeper accepts sessions that were opened on ZooKeeper, and sessions that were
-opened on Troupe with session.passwords=zookeeper, which is the usual setting when the data came from ZooKeeper.
+opened on Troupe with session.passwords=zookeeper.
 
 --every keeps the directory up to date until you press Ctrl-C. This shows that a rollback is possible, and leaves a copy in case all servers
 are lost. Errors are reported and the export is retried. The previous snapshot is kept until the new one is on disk.
