@@ -104,8 +104,8 @@ func Default() *Config {
 // variables don't count, as in ZooKeeper's images. env has the form of os.Environ; flags maps a key, spelled as in the file or as a
 // command line flag (clientPort, client-port), to its value.
 //
-// Unknown keys and the like are returned as warnings, also next to an error. The error is a Error that lists
-// every wrong value together with its place, or tells why a file can't be read.
+// Unknown keys and the like are returned as warnings, also next to an error. The error is an Error that lists every invalid value and
+// every misspelled protection together with its place, or reports why a file cannot be read.
 //
 // stages are those that the program runs without a name in the key stages; they are given here so that their keys are known.
 // The key may still list them, which sets their order.
@@ -173,6 +173,7 @@ type loader struct {
 	imageDataDir string // dataDir of TROUPE_DEFAULTS
 	confluent    bool   // the variables of Confluent's image apply
 	utf16        bool   // the file is saved so
+	misspelled   bool   // one of the problems is a misspelled protection
 }
 
 func load(in sources) (*Config, []Warning, error) {
@@ -210,7 +211,7 @@ func load(in sources) (*Config, []Warning, error) {
 		l.cfg.resolve()
 		l.validate()
 	}
-	if p, variable := l.dispensableProblem(); variable != "" {
+	if p, variable := l.dispensableProblem(); variable != "" && !l.misspelled {
 		in.env = slices.Concat(in.env, []string{variable + "="})
 		c, warnings, err := load(in)
 		return c, append(warnings, Warning{Source: p.Source, Key: p.Key, Text: "ignored, as in ZooKeeper's image: " + p.Text}), err
@@ -242,6 +243,7 @@ func (l *loader) gather() {
 	l.addConfluent()
 	l.addZoo()
 	l.add(l.envEntries("TROUPE_"))
+	l.refuseVariables()
 	l.add(l.flagEntries())
 	l.addImageDefaults()
 	l.addJavaTLS()
@@ -267,6 +269,9 @@ func splitLines(text string) []string { return properties.Lines(text) }
 
 func (l *loader) add(entries []sourceEntry) {
 	for _, e := range entries {
+		if l.refuseKey(e) {
+			continue
+		}
 		key, name := lookupKey(e.key)
 		if key == nil {
 			if len(l.warnings) < warningsMax { // The search for a similar key is not free.

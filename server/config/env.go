@@ -64,6 +64,15 @@ var (
 	quietPrefixes = regexp.MustCompile(`^TROUPE_(TLS|SASL_USER|SASL_PASSWORD|JAAS|KERBEROS)(_|$)`)
 )
 
+func isQuietVariable(name string) bool {
+	return quietVariables[name] || quietPrefixes.MatchString(name)
+}
+
+// isServiceAddress reports whether a variable's value is the address of a Kubernetes service or a Docker link.
+func isServiceAddress(value string) bool {
+	return strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://")
+}
+
 // envEntries finds the variables that begin with prefix, in the order of their names.
 func (l *loader) envEntries(prefix string) []sourceEntry {
 	kind := originZoo
@@ -74,7 +83,7 @@ func (l *loader) envEntries(prefix string) []sourceEntry {
 	for _, name := range slices.Sorted(maps.Keys(l.env)) {
 		value := strings.TrimSpace(messages.DecodeSecret(l.env[name]))
 		rest, ours := strings.CutPrefix(name, prefix)
-		if !ours || value == "" || quietVariables[name] || quietPrefixes.MatchString(name) {
+		if !ours || value == "" || isQuietVariable(name) {
 			continue
 		}
 		entries = append(entries, l.variableEntries(rest, value, sourcePlace{kind: kind, name: name, by: l.scripts[name]})...)
@@ -94,7 +103,7 @@ func (l *loader) variableEntries(rest, value string, origin sourcePlace) []sourc
 			}
 			rest, value, key = base, text, variableKey(base)
 		}
-		if v, known := imageVariables[rest]; known && !strings.HasPrefix(value, "tcp://") && !strings.HasPrefix(value, "udp://") {
+		if v, known := imageVariables[rest]; known && !isServiceAddress(value) {
 			return l.imageEntries(v, value, origin)
 		}
 		if rest == "SERVERS" {
@@ -106,7 +115,7 @@ func (l *loader) variableEntries(rest, value string, origin sourcePlace) []sourc
 		return l.packedEntries(rest, value, origin)
 	case origin.kind == originZoo && rest == "DATADIR_AUTOCREATE_DISABLE": // to ZooKeeper's script every value means yes
 		return []sourceEntry{{key: "datadir.autocreate", value: "false", origin: origin}}
-	case strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://"):
+	case isServiceAddress(value):
 		// A service named troupe-client sets TROUPE_CLIENT_PORT to an address: that is discovery, not a setting.
 		if key != "" {
 			l.warn(origin, "", "ignored: the value is a service discovery address, not a setting")

@@ -11,8 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // Problem is one thing in the configuration that keeps the server from starting.
@@ -155,43 +153,6 @@ func fileError(path, what string, err error) error {
 	default:
 		return fmt.Errorf("configuration: reading %s %s: %w", what, path, err)
 	}
-}
-
-// unknownKeyText is the warning for a key that no table row knows, with the nearest known key if one is near.
-func unknownKeyText(key string) string {
-	if near := nearestKey(appearance(key)); near != "" {
-		return fmt.Sprintf("unknown key, ignored; did you mean %s?", near)
-	}
-	return "unknown key, ignored"
-}
-
-// nearestKey finds the known key with the smallest edit distance, "" when none is near enough to be meant. A difference in
-// case alone costs nothing here, so it always is near.
-func nearestKey(key string) string {
-	const longest = 80 // no known key is longer, and the distance costs the product of both lengths
-	short := strings.TrimPrefix(key, zookeeperPrefix)
-	if len(short) > longest {
-		return ""
-	}
-	best, bestDistance := "", 2+len(short)/10
-	if bestDistance > len(short)/2 {
-		bestDistance = len(short) / 2 // In a very short word a few edits make any other word.
-	}
-	for _, k := range keyTable {
-		if k.family {
-			continue
-		}
-		for _, name := range append([]string{k.name}, k.aliases...) {
-			if max(len(short)-len(name), len(name)-len(short)) > bestDistance {
-				continue // At least so many letters must be added or removed.
-			}
-			d := messages.EditDistance([]rune(strings.ToLower(short)), []rune(strings.ToLower(name)))
-			if d <= bestDistance && (best == "" || d < bestDistance) {
-				best, bestDistance = name, d
-			}
-		}
-	}
-	return best
 }
 
 // portInUse is syscall.EADDRINUSE in plain words.

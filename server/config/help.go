@@ -12,8 +12,9 @@ import (
 const helpIntro = `Configuration keys
 
 The configuration file (zoo.cfg) uses Java properties syntax: one key=value per line, # starts a
-comment, and a trailing backslash continues the line. An unknown key causes a warning. An invalid
-value prevents startup, except where ZooKeeper also tolerates that value.
+comment, and a trailing backslash continues the line. An unknown key causes a warning, or prevents
+startup if it resembles one for logins, TLS or encryption. An invalid value prevents startup,
+unless ZooKeeper tolerates it.
 
 If no file is given, the server reads $ZOO_CONF_DIR/zoo.cfg (or $ZOOCFGDIR/$ZOOCFG) or /conf/zoo.cfg,
 if one of them exists. A few keys have a different default when there is no configuration file.

@@ -49,7 +49,7 @@ func (l *loader) confluentValues() map[string]string {
 	for name, value := range l.env {
 		rest, ok := strings.CutPrefix(name, confluentPrefix)
 		value = strings.TrimSpace(value)
-		if !ok || value == "" || installationVariables[rest] || strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://") {
+		if !ok || value == "" || installationVariables[rest] || isServiceAddress(value) {
 			continue
 		}
 		if !serviceVariable.MatchString(name) || confluentVariables[rest] {

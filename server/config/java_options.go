@@ -105,6 +105,7 @@ func (l *loader) optionEntries(v javaValue, all []javaValue) []sourceEntry {
 		switch {
 		case javaTLSProperty.MatchString(property):
 			l.noteJavaTLS(entry)
+		case l.refuseOption(v, word):
 		case isSetting && (!v.shared || l.acceptShared(entry, key, all)):
 			entries = append(entries, entry)
 		case isSetting, !strings.HasPrefix(word, "-"): // A word without a dash may be the rest of a password that contains a space.

@@ -106,7 +106,9 @@ func (l *loader) withWords(v javaValue, shell *shellenv.Shell, text string) java
 			continue
 		}
 		if gap, at := shell.Find(word, shellenv.Unknown); at >= 0 {
-			l.reportUnknown(shell.Without(word[:at], shellenv.Unset), gap)
+			if start := shell.Without(word[:at], shellenv.Unset); !strings.Contains(start, "=") || !l.refuseOption(v, start) {
+				l.reportUnknown(start, gap)
+			}
 			continue
 		}
 		known := shell.Without(word, shellenv.Unset)

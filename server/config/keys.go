@@ -44,6 +44,8 @@ type keyRow struct {
 	secret bool
 	path   bool // of a file or folder
 
+	protection bool // requires logins, TLS or encryption, so a misspelling of the name prevents the start
+
 	bind func(*Config) any // pointer to the field; nil for families and for keys without effect
 }
 
@@ -87,6 +89,7 @@ func init() {
 			}
 		}
 	}
+	indexSpellings()
 }
 
 // indexKey refuses two keys that claim one name: a mistake in the table must not wait for a user to find it.
@@ -202,7 +205,8 @@ func (k *keyRow) upTo(most int64) *keyRow        { k.max = most; return k }
 func (k *keyRow) without(why string) *keyRow     { k.unused = why; return k }
 func (k *keyRow) idleAt(v ...string) *keyRow     { k.idle = v; return k }
 func (k *keyRow) turnedBy(w switchWord) *keyRow  { k.word = w; return k }
-func (k *keyRow) protects() *keyRow              { k.guard = true; return k }
+func (k *keyRow) protects() *keyRow              { k.guard = true; return k.secures() }
+func (k *keyRow) secures() *keyRow               { k.protection = true; return k }
 func (k *keyRow) withUnits() *keyRow             { k.suffixed = true; return k }
 func (k *keyRow) negated() *keyRow               { k.opposite = true; return k }
 func (k *keyRow) orOff() *keyRow                 { k.orZero = true; return k }

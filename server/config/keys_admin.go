@@ -28,13 +28,13 @@ var adminGroup = &keyGroup{
 		keyList("admin.viewers", "", func(c *Config) any { return &c.AdminAccess.Viewers },
 			"Identities with the viewer role, which can read metrics and run read-only admin commands. Entries are written as in an ACL and "+
 				"separated by commas, for example sasl:ann, digest:ann:<base64 hash>, ip:10.0.0.0/8, x509:CN=ann or world:anyone. The entry "+
-				"world:anyone does not cover remote callers on the client port.").ours().hidden(),
+				"world:anyone does not cover remote callers on the client port.").secures().ours().hidden(),
 		keyList("admin.operators", "", func(c *Config) any { return &c.AdminAccess.Operators },
 			"Identities with the operator role, in the format of admin.viewers. Operators have the viewer's rights and can also reset statistics, "+
-				"transfer leadership, restart and remove members, and close sessions.").ours().hidden(),
+				"transfer leadership, restart and remove members, and close sessions.").secures().ours().hidden(),
 		keyList("admin.admins", "", func(c *Config) any { return &c.AdminAccess.Admins },
 			"Identities with the admin role, in the format of admin.viewers. Admins have the operator's rights and can also read all data "+
-				"(through the change feed and snapshots), restore backups and recover from the loss of a quorum.").ours().hidden(),
+				"(through the change feed and snapshots), restore backups and recover from the loss of a quorum.").secures().ours().hidden(),
 		keyText("admin.commandURL", "/commands", func(c *Config) any { return &c.Admin.CommandURL },
 			"URL path under which the admin commands are served."),
 		keyMeasure("admin.idleTimeout", "30000", unitMillis, 1, func(c *Config) any { return &c.Admin.IdleTimeout },

@@ -17,7 +17,7 @@ var backupGroup = &keyGroup{
 				"the three newest backups are always kept. Fewer are kept if the data needs their disk space.").ours(),
 		keyText("backup.keyFile", "", func(c *Config) any { return &c.Backup.KeyFile },
 			"File of secret keys from age-keygen. The first key encrypts scheduled backups and the archived log, and all keys decrypt. A changed "+
-				"file is reloaded. If empty, the files are not encrypted.").ours().ofFile(),
+				"file is reloaded. If empty, the files are not encrypted.").secures().ours().ofFile(),
 		keyBool("admin.snapshot.enabled", "true", func(c *Config) any { return &c.Admin.SnapshotEnabled },
 			"Enables ZooKeeper's snapshot command, troupe backup save and troupe history on this server. Scheduled backups are not affected."),
 		keyBool("admin.restore.enabled", "true", func(c *Config) any { return &c.Admin.RestoreEnabled },

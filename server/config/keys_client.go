@@ -196,6 +196,6 @@ var accessGroup = &keyGroup{
 		keyBool("enforce.auth.enabled", "false", func(c *Config) any { return &c.Access.EnforceAuth },
 			"Rejects requests from clients that have not authenticated with one of the schemes in enforce.auth.schemes.").protects(),
 		keyList("enforce.auth.schemes", "", func(c *Config) any { return &c.Access.EnforceSchemes },
-			"Authentication schemes that satisfy enforce.auth.enabled, separated by commas."),
+			"Authentication schemes that satisfy enforce.auth.enabled, separated by commas.").secures(),
 	},
 }

@@ -7,11 +7,12 @@ var clientTLSGroup = &keyGroup{
 	intro: "Clients can connect over TLS on a separate port or on clientPort. Connection limits count the connections on both ports together.",
 	keys: slices.Concat([]*keyRow{
 		keyPort("secureClientPort", "", 0, func(c *Config) any { return &c.Client.SecurePort },
-			"Port for TLS client connections. 0 picks a free port. If it is set, clientPort may be omitted."),
+			"Port for TLS client connections. 0 picks a free port. If it is set, clientPort may be omitted.").secures(),
 		keyText("secureClientPortAddress", "", func(c *Config) any { return &c.Client.SecureAddress },
 			"Address or host name that secureClientPort listens on. Empty or 0.0.0.0 means all interfaces.").means("all interfaces"),
 		keyBool("client.portUnification", "false", func(c *Config) any { return &c.Client.PortUnification },
-			"Accepts TLS as well as plaintext connections on clientPort. The protocol is detected from the first bytes of each connection."),
+			"Accepts TLS as well as plaintext connections on clientPort. The protocol is detected from the first bytes of each connection.").
+			secures(),
 	}, tlsKeys(clientSSL, func(c *Config) *TLS { return &c.ClientTLS }), storeKeys("ssl.server.trustStore",
 		"Truststore for client certificates that replaces ssl.trustStore.", func(c *Config) [4]any {
 			k := &c.ClientCerts
@@ -36,7 +37,7 @@ var clientTLSGroup = &keyGroup{
 			"Requires a client's certificate to match the address that the client connects from.").protects(),
 		keyBool("ssl.hostnameVerification", "true", func(c *Config) any { return &c.ClientCerts.CheckHostname },
 			"Setting this to false also disables ssl.clientHostnameVerification. In a client's configuration, the same key controls host name "+
-				"verification of the server's certificate."),
+				"verification of the server's certificate.").secures(),
 		keyBool("ssl.allowReverseDnsLookup", "false", func(c *Config) any { return &c.ClientCerts.ReverseLookup },
 			"With ssl.clientHostnameVerification, also accepts a certificate that matches the reverse DNS name of the client's address."),
 		keyBool("ssl.crl", "false", func(c *Config) any { return &c.ClientCerts.CRL },
@@ -49,7 +50,7 @@ var clientTLSGroup = &keyGroup{
 			"CRL file, or directory of CRL files, for checking client certificates without network access. It must contain a CRL from every CA in "+
 				"a client's certificate chain, up to the CA in the truststore, except for CAs that are checked through ssl.crl or "+
 				"ssl.ocsp. The newest CRL of each CA counts. "+
-				"If the dates and the numbers of two CRLs contradict each other, both apply.").ofFile().ours(),
+				"If the dates and the numbers of two CRLs contradict each other, both apply.").secures().ofFile().ours(),
 		keyText("ssl.authProvider", "x509", func(c *Config) any { return &c.ClientCerts.Provider },
 			"Authentication scheme that derives a client's identity from its certificate."),
 		keyText("X509AuthenticationProvider.superUser", "", func(c *Config) any { return &c.ClientCerts.SuperUser },

@@ -159,7 +159,7 @@ var quorumTLSGroup = &keyGroup{
 			"Keystore for connections between servers: a file with this server's certificate, any intermediate CA certificates, and its private "+
 				"key. "+
 				"A running member refuses a new file while its truststore rejects it or it does not name the host. A restart always "+
-				"uses the file, so restart for a certificate that matches only through DNS.").ofFile(),
+				"uses the file, so restart for a certificate that matches only through DNS.").secures().ofFile(),
 		keyStoreType("ssl.quorum.keyStore.type", "the quorum keystore", func(c *Config) any { return &c.QuorumTLS.KeyStoreType }),
 		keyText("ssl.quorum.keyStore.password", "", func(c *Config) any { return &c.QuorumTLS.KeyStorePassword },
 			"Password of the quorum keystore and of its private key.").hidden(),
@@ -167,7 +167,7 @@ var quorumTLSGroup = &keyGroup{
 			"File that contains the quorum keystore password. It takes precedence over ssl.quorum.keyStore.password.").ofFile(),
 		keyText("ssl.quorum.trustStore.location", "", func(c *Config) any { return &c.QuorumTLS.TrustStore },
 			"Truststore for connections between servers: a file with the certificates of the CAs that issue server certificates, or with the "+
-				"server certificates themselves.").ofFile(),
+				"server certificates themselves.").secures().ofFile(),
 		keyStoreType("ssl.quorum.trustStore.type", "the quorum truststore", func(c *Config) any { return &c.QuorumTLS.TrustStoreType }),
 		keyText("ssl.quorum.trustStore.password", "", func(c *Config) any { return &c.QuorumTLS.TrustStorePassword },
 			"Password of the quorum truststore.").hidden(),
@@ -197,7 +197,7 @@ var quorumTLSGroup = &keyGroup{
 		keyWord("ssl.quorum.clientAuth", "NEED", []string{"NEED", "WANT", "NONE"},
 			func(c *Config) any { return &c.QuorumTLS.ClientAuth },
 			"Whether a connecting server must present a certificate: NEED requires a valid certificate, WANT verifies a certificate if one is "+
-				"presented, and NONE does not request a certificate."),
+				"presented, and NONE does not request a certificate.").secures(),
 		keyWord("ssl.quorum.protocol", "TLSv1.3", []string{"TLSv1.3", "TLSv1.2", "TLS"},
 			func(c *Config) any { return &c.QuorumTLS.Protocol },
 			"Highest TLS version between servers. Ignored if ssl.quorum.enabledProtocols is set."),
@@ -215,7 +215,7 @@ var quorumTLSGroup = &keyGroup{
 		keyText("ssl.quorum.crl.location", "", func(c *Config) any { return &c.QuorumTLS.CRLFile },
 			"CRL file, or directory of CRL files, for checking server certificates without network access. It must contain a CRL from every CA in "+
 				"a server's certificate chain, up to the CA in the truststore, except for CAs that are checked through ssl.quorum.crl or "+
-				"ssl.quorum.ocsp.").ofFile().ours(),
+				"ssl.quorum.ocsp.").secures().ofFile().ours(),
 		keyMeasure("ssl.quorum.handshakeDetectionTimeoutMillis", "5000", unitMillis, 1,
 			func(c *Config) any { return &c.QuorumTLS.FirstByte },
 			"Timeout in milliseconds for the first bytes from a connecting server when portUnification is enabled. Values above 2000 are reduced "+

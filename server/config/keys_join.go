@@ -22,9 +22,9 @@ var joinGroup = &keyGroup{
 		keyText("join.token", "", func(c *Config) any { return &c.Join.Token },
 			"Secret of at least 16 characters that a server must have to join the ensemble, replace a member or bootstrap an ensemble with "+
 				"this server. Set the same token on all servers, at every start. The token is never sent over the network. It does not replace "+
-				"quorum TLS or SASL.").ours().hidden(),
+				"quorum TLS or SASL.").secures().ours().hidden(),
 		keyText("join.tokenFile", "", func(c *Config) any { return &c.Join.TokenFile },
-			"File that contains the join token. It is read at startup, and takes precedence over join.token.").ours().ofFile(),
+			"File that contains the join token. It is read at startup, and takes precedence over join.token.").secures().ours().ofFile(),
 		keyMeasure("members.removeAfter", "0", unitSeconds, 0, func(c *Config) any { return &c.Join.RemoveAfter },
 			"Time in seconds after which the leader removes an unreachable member. Members are removed one at a time, and only while a quorum is "+
 				"in sync. A voter is removed only if that reduces the quorum size and at least max(3, bootstrapExpect) voters remain. 0 disables "+

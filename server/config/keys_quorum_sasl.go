@@ -8,7 +8,7 @@ var quorumSASLGroup = &keyGroup{
 	keys: []*keyRow{
 		keyBool("quorum.auth.enableSasl", "false", func(c *Config) any { return &c.QuorumSASL.Enabled },
 			"Enables SASL authentication between servers. The credentials of connecting servers are verified against the JAAS file in "+
-				"java.security.auth.login.config."),
+				"java.security.auth.login.config.").secures(),
 		keyBool("quorum.auth.learnerRequireSasl", "false", func(c *Config) any { return &c.QuorumSASL.LearnerRequired },
 			"Makes this server authenticate when it connects to other servers, and reject servers that do not support authentication.").protects(),
 		keyBool("quorum.auth.serverRequireSasl", "false", func(c *Config) any { return &c.QuorumSASL.ServerRequired },

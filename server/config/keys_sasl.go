@@ -10,21 +10,21 @@ var saslGroup = &keyGroup{
 			"Path of the JAAS configuration file. It lists users as user_<name>=\"<password>\", or names the server's Kerberos keytab. "+
 				"${name} in the path or in an option is replaced by the property from -Dname=value. A section without users refuses all "+
 				"SASL logins. Modules after a sufficient password module are not used for Kerberos, and an optional or sufficient "+
-				"Kerberos module is skipped if it has no keytab or credentials.").ofFile(),
+				"Kerberos module is skipped if it has no keytab or credentials.").secures().ofFile(),
 		keyText("sasl.serverconfig", "Server", func(c *Config) any { return &c.SASL.Section }, "JAAS section used to verify clients."),
 		keyText("sasl.users", "", func(c *Config) any { return &c.SASL.Users },
-			"User names of SASL clients, separated by commas. Replaces the JAAS section in sasl.serverconfig.").ours(),
+			"User names of SASL clients, separated by commas. Replaces the JAAS section in sasl.serverconfig.").secures().ours(),
 		keyText("sasl.passwords", "", func(c *Config) any { return &c.SASL.Passwords }, "Passwords of the users in sasl.users, in the same "+
-			"order.").ours().hidden(),
+			"order.").secures().ours().hidden(),
 		keyText("sasl.rootUsers", "", func(c *Config) any { return &c.SASL.RootUsers },
 			"SASL users, separated by commas, to whom a new database restricts the ACLs of /, /zookeeper and /zookeeper/quota before it serves "+
-				"clients. Existing, imported and restored data is not changed. Use the same value on all members.").ours(),
+				"clients. Existing, imported and restored data is not changed. Use the same value on all members.").secures().ours(),
 		keyText("users.initialFile", "", func(c *Config) any { return &c.SASL.InitialUsers },
 			"File with the first stored users, as `troupe init` writes it. It is used only by an ensemble that has never had stored "+
-				"users.").ours().ofFile(),
+				"users.").secures().ours().ofFile(),
 		keyBool("users.stored", "false", func(c *Config) any { return &c.SASL.StoredUsers },
 			"Declares that the ensemble has stored users, so that SASL can be required without a JAAS file or users.initialFile. Stored "+
-				"users can log in regardless of this key.").ours(),
+				"users can log in regardless of this key.").secures().ours(),
 		keyBool("sessionRequireClientSASLAuth", "false", func(c *Config) any { return &c.Access.RequireClientSASL },
 			"Rejects clients that have not authenticated with SASL. It overrides the enforce.auth.* settings.").protects(),
 		keyBool("allowSaslFailedClients", "false", func(c *Config) any { return &c.SASL.KeepFailed },

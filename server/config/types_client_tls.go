@@ -46,7 +46,7 @@ func keyStoreType(name, store string, bind func(*Config) any) *keyRow {
 func storeKeys(store, effect string, fields func(*Config) [4]any) []*keyRow {
 	bind := func(i int) func(*Config) any { return func(c *Config) any { return fields(c)[i] } }
 	return []*keyRow{
-		keyText(store+".location", "", bind(0), effect).ofFile(),
+		keyText(store+".location", "", bind(0), effect).secures().ofFile(),
 		keyStoreType(store+".type", "that file", bind(1)),
 		keyText(store+".password", "", bind(2), "Password of that file.").hidden(),
 		keyText(store+".passwordPath", "", bind(3), "File that contains that password. It takes precedence.").ofFile(),
@@ -61,14 +61,14 @@ func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 	}
 	return []*keyRow{
 		keyText(prefix+"keyStore.location", "", func(c *Config) any { return &at(c).KeyStore },
-			"Keystore: a file with this server's certificate, any intermediate CA certificates, and its private key.").ofFile(),
+			"Keystore: a file with this server's certificate, any intermediate CA certificates, and its private key.").secures().ofFile(),
 		keyStoreType(prefix+"keyStore.type", "the keystore", func(c *Config) any { return &at(c).KeyStoreType }),
 		keyText(prefix+"keyStore.password", "", func(c *Config) any { return &at(c).KeyStorePassword }, "Password of the keystore.").hidden(),
 		keyText(prefix+"keyStore.passwordPath", "", func(c *Config) any { return &at(c).KeyStorePasswordPath },
 			"File that contains the keystore password. It takes precedence over keyStore.password.").ofFile(),
 		keyText(prefix+"trustStore.location", "", func(c *Config) any { return &at(c).TrustStore },
 			"Truststore: a file with the certificates of the CAs that issue client certificates, or with the client certificates "+
-				"themselves.").ofFile().
+				"themselves.").secures().ofFile().
 			means(defaultCAs),
 		keyStoreType(prefix+"trustStore.type", "the truststore", func(c *Config) any { return &at(c).TrustStoreType }),
 		keyText(prefix+"trustStore.password", "", func(c *Config) any { return &at(c).TrustStorePassword }, "Password of the "+
@@ -84,7 +84,7 @@ func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 				"individually.").means("Go's secure cipher suites"),
 		keyWord(prefix+"clientAuth", "NEED", []string{"NEED", "WANT", "NONE"}, func(c *Config) any { return &at(c).ClientAuth },
 			"Whether a client must present a certificate: NEED requires a valid certificate, WANT verifies a certificate if one is presented, and "+
-				"NONE does not request a certificate."),
+				"NONE does not request a certificate.").secures(),
 	}
 }
 
