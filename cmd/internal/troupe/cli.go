@@ -29,8 +29,8 @@ completion, or line by line from a script (the exit code is non-zero if any comm
 The commands, their options and their output match ZooKeeper's zkCli. "help" lists them, and "help create" describes one.
 Long flags such as --server may also follow the command. See also: troupe help command-line
 
-A value can come from a file ("set /x @FILE") or from standard input ("set /x -"). Arguments after -- are stored literally:
-"set /x -- -" stores a dash. Scripts should put -- before untrusted values: set /x -- "$name".
+A value can come from a file ("set /x -file FILE") or from standard input ("set /x -"). @NAME is refused. Arguments after -- are
+stored literally, so scripts should put -- before untrusted values: set /x -- "$name".
 
 Other users can see the command line, so passwords come from environment variables, files or a prompt. Connection flags have
 matching environment variables, such as $TROUPE_TLS_KEY_STORE for --tls-key-store; a flag overrides its variable.
@@ -45,7 +45,7 @@ const cliExample = `  troupe cli ls /
   troupe cli multi "check -v 3 /config" "set /config/a 1" "delete /config/b"
   troupe cli --json ls -s /services
   id=$(troupe cli --quiet create -s /jobs/job- resize)
-  troupe cli set /config/app @app.json
+  troupe cli set /config/app -file app.json
   troupe cli --auth digest:ann get /private
   troupe cli --server zk1:2281 --tls-trust-store ca.pem --sasl-user ann ls /
   troupe cli @prod ls /

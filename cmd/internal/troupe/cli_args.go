@@ -78,7 +78,7 @@ func flagsFirst(flags *pflag.FlagSet, words []string) []string {
 	return append(moved, kept...)
 }
 
-// isValue reports whether the argument that follows the words of a command may start with @, as a file's contents or a credential do.
+// isValue reports whether the argument that follows the words of a command is data, a credential or @FILE, and so never a context.
 func isValue(words []string) bool {
 	all := commands.All()
 	i := slices.IndexFunc(all, func(c *commands.Command) bool { return strings.EqualFold(c.Name, words[0]) })

@@ -15,6 +15,7 @@ func TestFlagsMayFollowTheVerb(t *testing.T) {
 		"ls / @prod":                           "--context=prod ls /",
 		"set @prod /x @file":                   "--context=prod set /x @file",
 		"create -s /x @file @prod":             "--context=prod create -s /x @file",
+		"set --file @file /x @prod":            "--context=prod set --file @file /x",
 		"export /x @prod":                      "--context=prod export /x",
 		"diff @a @b @prod":                     "--context=prod diff @a @b",
 		"multi @file":                          "multi @file",

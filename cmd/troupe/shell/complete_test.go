@@ -18,7 +18,10 @@ func TestCompleteVerbsAndOptions(t *testing.T) {
 	for _, c := range []struct{ before, after, want string }{
 		{"getA", "", `"" [getAcl getAllChildrenNumber] ""`},
 		{"help de", "", `"help " [delete deleteall delquota] ""`},
-		{"create -", " /a", `"create " [-s -e -c -t -p -o] " /a"`},
+		{"create -", " /a", `"create " [-s -e -c -t -p -file -o] " /a"`},
+		{"set /a -file doc.g", "", `"set /a -file " [doc.go ] ""`},
+		{"set /a @doc.g", "", `"set /a " [] ""`},
+		{"multi @doc.g", "", `"multi " [@doc.go ] ""`},
 		{"reconfig -add x -f", "", `"reconfig -add x " [-file ] ""`},
 		{"ls /a", "", `"ls " [] ""`}, // without a connection
 		{"create x", "", `"create " [] ""`},

@@ -78,7 +78,7 @@ func (s *Shell) possible(ctx context.Context, words []commands.Word, word string
 		return s.paths(ctx, word)
 	case strings.HasSuffix(next, commands.FileArgument):
 		return files("", word)
-	case strings.HasPrefix(word, "@") && (next == commands.DataArgument || strings.HasPrefix(next, "@")):
+	case strings.HasPrefix(word, "@") && strings.HasPrefix(next, "@"):
 		return files("@", word[1:])
 	case next == commands.FormArgument:
 		return plainProposals(commands.Forms)

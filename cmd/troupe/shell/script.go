@@ -60,7 +60,7 @@ func (s *Shell) runScript(ctx context.Context, r io.Reader) int {
 	err := lines.Err()
 	if errors.Is(err, bufio.ErrTooLong) {
 		c.lines++
-		err = fmt.Errorf("the line is longer than %d bytes; read a value of that size from a file: set /x @FILE", lineMax)
+		err = fmt.Errorf("the line is longer than %d bytes; read a value of that size from a file: set /x -file FILE", lineMax)
 	}
 	if err == nil && !s.ended && ctx.Err() == nil {
 		err = c.err()

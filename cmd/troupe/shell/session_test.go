@@ -140,7 +140,7 @@ func TestScriptAndOneShotHaveExitCodes(t *testing.T) {
 			"{\n\"a\": 1}\nstdin:5: Node does not exist: /nix\n"},
 		{"line without end of quote", Options{}, script(`get "/s`), 1, "stdin:1: unterminated quote \" at column 5\n"},
 		{"endless line", Options{}, script("get /nix\nset /s " + strings.Repeat("x", lineMax)), 1, "stdin:1: Node does not exist: /nix\n" +
-			"stdin:2: the line is longer than 2097152 bytes; read a value of that size from a file: set /x @FILE\n"},
+			"stdin:2: the line is longer than 2097152 bytes; read a value of that size from a file: set /x -file FILE\n"},
 		{"verbose", Options{Verbose: true}, script("close\n"), 0, "" +
 			"\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null\n" +
 			"\nWATCHER::\n\nWatchedEvent state:Closed type:None path:null\n"},

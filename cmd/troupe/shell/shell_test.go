@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -41,14 +42,23 @@ func TestValuesFromOutside(t *testing.T) {
 	if err := os.WriteFile(file, []byte(binary), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	operations := filepath.Join(t.TempDir(), "operations")
+	if err := os.WriteFile(operations, []byte("set /x listed\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		words []string
 		want  string
 	}{
 		{[]string{"create", "/x", "-"}, binary},
-		{[]string{"set", "/x", "@" + file}, binary},
 		{[]string{"set", "/x", "--", "-"}, "-"},
-		{[]string{"set", "/x", "@@file"}, "@file"},
+		{[]string{"set", "/x", "-file", file}, binary},
+		{[]string{"set", "/x", "--", "@@file"}, "@@file"},
+		{[]string{"set", "--file=" + file, "/x"}, binary},
+		{[]string{"multi", "set /x -- @file"}, "@file"},
+		{[]string{"multi", "set /x -file " + file}, binary},
+		{[]string{"multi", "@" + operations}, "listed"},
+		{[]string{"multi", "delete /x", "create -file " + file + " /x world:anyone:rw"}, binary},
 		{[]string{"set", "/x", "--", "@file"}, "@file"},
 		{[]string{"set", "/x", "@"}, "@"},
 		{[]string{"set", "/x", "-5"}, "-5"},
@@ -60,15 +70,49 @@ func TestValuesFromOutside(t *testing.T) {
 			t.Errorf("%q stored %d bytes, want %d", c.words, len(got), len(c.want))
 		}
 	}
-	code, out := single(t, Options{Servers: addr}, "set", "/x", "@nowhere")
-	if code != 1 || !strings.Contains(out, "literally, write @@nowhere") {
-		t.Errorf("a missing file: exit code %d, %s", code, out)
+	for _, words := range [][]string{{"set", "-file", file, "/x", "0"}, {"create", "-file", file, "/y", "data"}, {"set", "-file", "", "/x"}} {
+		if code, _ := single(t, Options{Servers: addr}, words...); code == 0 {
+			t.Errorf("%q succeeded", words)
+		}
 	}
 	// Here standard input holds the script, and quoted words are literal.
 	printed := &cmdtest.Output{}
 	s := New(Options{Servers: addr, Out: printed, Err: printed})
 	if s.Script(t.Context(), strings.NewReader("set /x -\nget /x\nset /x '@y'\nget /x\n")); printed.Take() != "-\n@y\n" {
 		t.Error("a script stores something else than a dash, or than the quoted text")
+	}
+}
+
+// TestValueNeverNamesFile checks that a value that could name a file is refused, whether or not the file exists, and that nothing is
+// written.
+func TestValueNeverNamesFile(t *testing.T) {
+	addr := shelltest.StartServer(t)
+	file := filepath.Join(t.TempDir(), "private")
+	if err := os.WriteFile(file, []byte("c2VjcmV0"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	single(t, Options{Servers: addr}, "create", "/x", "old")
+	for _, value := range []string{"@" + file, "@missing", "@@" + file, "@@", "@-", "-file=" + file, "--file=" + file} {
+		for _, form := range []string{
+			"set /x %s", "set -b /x %s", "set /x %s 0", "create /x/a %s", "create -s -e /x/a %s world:anyone:r", "create -p /x/a/b %s",
+		} {
+			line := fmt.Sprintf(form, value)
+			check := func(how string, code int, out string) {
+				if code == 0 || !strings.Contains(out, "-file FILE") || !strings.Contains(out, "put -- before") {
+					t.Errorf("%s, %s: exit code %d, %s", line, how, code, out)
+				}
+			}
+			code, out := single(t, Options{Servers: addr}, strings.Fields(line)...)
+			check("as arguments", code, out)
+			code, out = single(t, Options{Servers: addr}, "multi", "create /x/first", strings.Replace(line, "-p ", "", 1))
+			check("in a multi", code, out)
+			printed := &cmdtest.Output{}
+			code = New(Options{Servers: addr, Out: printed, Err: printed}).Script(t.Context(), strings.NewReader(line))
+			check("in a script", code, printed.Take())
+		}
+	}
+	if _, stat := single(t, Options{Servers: addr}, "stat", "/x"); !strings.Contains(stat, "cversion = 0\ndataVersion = 0\n") {
+		t.Errorf("the node has changed: %s", stat)
 	}
 }
 

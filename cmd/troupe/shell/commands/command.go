@@ -118,7 +118,7 @@ func (c *Command) Line() string {
 const (
 	PathArgument = "path" // a node path; at the prompt it may be relative to the current node
 	FileArgument = "file"
-	DataArgument = "data" // may also be given as @FILE
+	DataArgument = "data"
 	FormArgument = "form" // one of Forms
 )
 

@@ -25,7 +25,7 @@ func editCommand() *Command {
 func runEdit(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
 	if env.Edit == nil {
-		return errors.New("edit requires a terminal; to set the value from a file, use: set " + path + " @FILE")
+		return errors.New("edit requires a terminal; to set the value from a file, use: set " + path + " -file FILE")
 	}
 	before, stat, err := env.Client.Get(ctx, path)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
@@ -76,7 +77,7 @@ func (env *Env) readOperations(ctx context.Context, a Arguments) (ops []jute.Mul
 	inner := *env
 	inner.In = nil // as in a script, the value - is literal
 	for i := range a.rest {
-		text, err := env.data(ctx, a, i)
+		text, err := env.operationText(ctx, a, i)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -98,6 +99,14 @@ func (env *Env) readOperations(ctx context.Context, a Arguments) (ops []jute.Mul
 	return ops, list, nil
 }
 
+// operationText returns the operations in the argument at index i, which may be @FILE or "-".
+func (env *Env) operationText(ctx context.Context, a Arguments, i int) ([]byte, error) {
+	if name, isFile := strings.CutPrefix(a.rest[i], "@"); isFile && name != "" && !a.exact[i] {
+		return env.readData(ctx, name)
+	}
+	return env.textOrInput(ctx, a, i)
+}
+
 // operations returns the syntax of the operations: that of the commands, without the options that need further requests.
 func operations() []*Command {
 	version := Option{"v", "version", ""}
@@ -105,7 +114,7 @@ func operations() []*Command {
 	create.Options = slices.DeleteFunc(create.Options, func(o Option) bool { return o.Name == "p" })
 	return []*Command{
 		create,
-		{Name: "set", Usage: "[-v version] [-b] path data", Least: 2, Most: 2, Options: []Option{version, {"b", "", ""}}},
+		{Name: "set", Usage: "[-v version] [-b] path data", Least: 2, Most: 2, Options: []Option{version, {"b", "", ""}, fileOption}},
 		{Name: "delete", Usage: "[-v version] path", Least: 1, Most: 1, Options: []Option{version}},
 		{Name: "check", Usage: "[-v version] path", Least: 1, Most: 1, Options: []Option{version}},
 	}

@@ -152,6 +152,9 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 		switch {
 		case opt != nil && opt.Value == "" && !inline:
 			a.set[name] = append(a.set[name], "")
+		case opt != nil && *opt == fileOption && inline && len(a.rest) == dataIndex: // a single untrusted value must not select a file
+			return a, a.Misuse("%s: the value %.60q is ambiguous: to store a file, write -file FILE; to store the text, put -- before it",
+				c.Name, word)
 		case opt != nil && opt.Value != "":
 			if !inline {
 				if i++; i == len(words) {
@@ -173,6 +176,7 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 		}
 	}
 	a.readOlderForm()
+	a.reserveData()
 	err := a.readForm()
 	return a, err
 }
@@ -181,7 +185,7 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 // even "false" sets a watch.
 func (a *Arguments) readOlderForm() {
 	last := a.cmd.Most
-	if len(a.rest)-1 != last {
+	if len(a.rest)-1 != last || a.hasDataFile() {
 		return
 	}
 	word := a.rest[last]
@@ -223,7 +227,9 @@ func (a Arguments) checkCount() error {
 	}
 	if len(a.rest) > c.Most {
 		hint := ""
-		if strings.Contains(c.Usage, "data") {
+		if a.hasDataFile() {
+			hint = "; -file replaces the data"
+		} else if strings.Contains(c.Usage, "data") {
 			hint = "; put quotes around data with spaces"
 		}
 		return a.Misuse("Too many arguments: unexpected %q for %s%s", a.rest[c.Most], c.Name, hint)

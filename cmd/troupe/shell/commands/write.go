@@ -26,7 +26,7 @@ func createCommand() *Command {
 			{"s", "", "sequential: append a ten-digit number to the name"}, {"e", "", "ephemeral: deleted when this session ends"},
 			{"c", "", "container: deleted some time after its last child is deleted"},
 			{"t", "ttl", "deleted when it has no children and has not been set for this many milliseconds"},
-			{"p", "", "also create missing parents, as persistent nodes without data and with the same ACL"},
+			{"p", "", "also create missing parents, as persistent nodes without data and with the same ACL"}, fileOption,
 		},
 		Run: runCreate,
 	}
@@ -71,7 +71,7 @@ func (env *Env) readCreate(ctx context.Context, a Arguments) (data []byte, optio
 	}
 	err = checkPath(checked)
 	if err == nil && len(a.rest) > 1 {
-		data, err = env.data(ctx, a, 1)
+		data, err = env.data(ctx, a)
 	}
 	if err == nil && len(a.rest) > 2 {
 		options.ACL, err = parseACL(a.rest[2])
@@ -121,7 +121,7 @@ func setCommand() *Command {
 		Example: `set -v 3 /config/limits '{"rps": 200}'`,
 		Options: []Option{
 			{"s", "", "print the Stat"}, {"v", "version", "only if the data has this version (dataVersion in the Stat)"},
-			{"b", "", "the data is base64"},
+			{"b", "", "the data is base64"}, fileOption,
 		},
 		Run: onValidPath(runSet),
 	}
@@ -146,7 +146,7 @@ func runSet(ctx context.Context, env *Env, a Arguments) error {
 
 // readSetData returns the data argument of set, decoded if -b is given.
 func (env *Env) readSetData(ctx context.Context, a Arguments) ([]byte, error) {
-	data, err := env.data(ctx, a, 1)
+	data, err := env.data(ctx, a)
 	if err != nil || !a.has("b") {
 		return data, err
 	}
