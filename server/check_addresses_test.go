@@ -23,7 +23,8 @@ func TestCheckNamesTheRemedyForMissingAddresses(t *testing.T) {
 		keys, key, remedy string
 	}{
 		{"clientPortAddress=HOST", "clientPortAddress", wildcard},
-		{"secureClientPort=2281 secureClientPortAddress=HOST ssl.keyStore.location=STORE", "secureClientPortAddress", wildcard},
+		{"secureClientPort=2281 secureClientPortAddress=HOST ssl.keyStore.location=STORE ssl.clientAuth=none",
+			"secureClientPortAddress", wildcard},
 		{joins, "join.address", allIPs},
 		{listed, "server.1", allIPs},
 		{member, "", ""},

@@ -28,7 +28,7 @@ var clientTLSGroup = &keyGroup{
 		keyBool("netty.server.earlyDropSecureConnectionHandshakes", "false", nil, "In ZooKeeper, skips TLS handshakes while the server is not "+
 			"serving clients.").
 			without(alwaysDone).idleAt("*"),
-		keyBool("client.certReload", "false", func(c *Config) any { return &c.ClientCerts.Reload },
+		keyBool("client.certReload", "true", func(c *Config) any { return &c.ClientCerts.Reload },
 			"Reloads the client keystore and truststore when the files change. New connections use the new files. If a changed file is invalid, "+
 				"its previous contents stay in use. "+
 				"A reload or a restart ends all resumable TLS sessions. A resumed session's certificate is checked again."),

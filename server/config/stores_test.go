@@ -75,13 +75,16 @@ func TestStoresOfOneDirection(t *testing.T) {
 	}
 }
 
-func TestSupplierClassWarnsOfTheSystemCAs(t *testing.T) {
-	const base = "dataDir=/data\nsecureClientPort=2281\nssl.keyStore.location=/key.pem\nssl.context.supplier.class=org.example.Supplier\n"
-	for line, warns := range map[string]bool{
-		"": true, "ssl.trustStore.location=/ca.pem": false, "ssl.server.trustStore.location=/ca.pem": false, "ssl.clientAuth=none": false,
+func TestRequiredClientCertificatesNeedATruststore(t *testing.T) {
+	const base = "dataDir=/data\nsecureClientPort=2281\nssl.keyStore.location=/key.pem\n"
+	for line, refused := range map[string]bool{
+		"": true, "ssl.clientAuth=need": true, "ssl.context.supplier.class=org.example.Supplier": true,
+		"ssl.trustStore.location=/ca.pem": false, "ssl.server.trustStore.location=/ca.pem": false,
+		"ssl.clientAuth=want": false, "ssl.clientAuth=none": false,
 	} {
-		if _, warnings, err := loadText(base+line, nil, nil, nil); err != nil || strings.Contains(fmt.Sprint(warnings), "system's CAs") != warns {
-			t.Errorf("%q: %v, %v", line, warnings, err)
+		_, _, err := loadText(base+line, nil, nil, nil)
+		if (err != nil) != refused || (refused && !strings.Contains(fmt.Sprint(err), "ssl.trustStore.location")) {
+			t.Errorf("%q: %v", line, err)
 		}
 	}
 }

@@ -68,18 +68,9 @@ func (c *Config) MetricsTLSSource(reloaded func(error)) (*tlsconfig.Source, erro
 	return c.serverSource(&c.MetricsTLS, metricsSSL, tlsconfig.Options{Reloaded: reloaded})
 }
 
-// serverSource loads the files of t. The argument more supplies the options that t lacks. Client certificates are accepted only from
-// explicitly configured CAs, because trusting the system's CAs would let outsiders obtain certificates that the server accepts.
+// serverSource loads the files of t. The argument more supplies the options that t lacks.
 func (c *Config) serverSource(t *TLS, prefix string, more tlsconfig.Options) (*tlsconfig.Source, error) {
-	own := *t
-	if t.TrustStore == "" {
-		if t.ClientAuth == "NEED" {
-			return nil, c.Wrong(prefix+"trustStore.location", "is required when clients must present certificates; it must name a truststore that "+
-				"holds the certificates of the clients' CAs")
-		}
-		own.ClientAuth = "NONE"
-	}
-	o, key, err := own.Options()
+	o, key, err := t.Options()
 	if err != nil {
 		return nil, c.Unusable(prefix+key, err)
 	}

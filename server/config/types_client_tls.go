@@ -20,7 +20,7 @@ type TLS struct {
 	KeyStoreType           string // format as configured; empty means auto-detect
 	KeyStorePassword       string
 	KeyStorePasswordPath   string // path of a file that contains the password
-	TrustStore             string // path of the file with the CA certificates; empty means the system's CAs
+	TrustStore             string // path of the file with the CA certificates; without it, no client certificate is accepted
 	TrustStoreType         string
 	TrustStorePassword     string
 	TrustStorePasswordPath string
@@ -55,10 +55,6 @@ func storeKeys(store, effect string, fields func(*Config) [4]any) []*keyRow {
 
 // tlsKeys returns the table rows for the fields of a TLS.
 func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
-	defaultCAs := ""
-	if prefix == clientSSL { // the other ports trust only configured CAs
-		defaultCAs = "the system's CAs"
-	}
 	return []*keyRow{
 		keyText(prefix+"keyStore.location", "", func(c *Config) any { return &at(c).KeyStore },
 			"Keystore: a file with this server's certificate, any intermediate CA certificates, and its private key.").secures().ofFile(),
@@ -68,8 +64,7 @@ func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 			"File that contains the keystore password. It takes precedence over keyStore.password.").ofFile(),
 		keyText(prefix+"trustStore.location", "", func(c *Config) any { return &at(c).TrustStore },
 			"Truststore: a file with the certificates of the CAs that issue client certificates, or with the client certificates "+
-				"themselves.").secures().ofFile().
-			means(defaultCAs),
+				"themselves.").secures().ofFile(),
 		keyStoreType(prefix+"trustStore.type", "the truststore", func(c *Config) any { return &at(c).TrustStoreType }),
 		keyText(prefix+"trustStore.password", "", func(c *Config) any { return &at(c).TrustStorePassword }, "Password of the "+
 			"truststore.").hidden(),
@@ -83,8 +78,8 @@ func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 			"Cipher suites to enable, by their Java names, separated by commas. The TLS 1.3 suites cannot be enabled "+
 				"individually.").means("Go's secure cipher suites"),
 		keyWord(prefix+"clientAuth", "NEED", []string{"NEED", "WANT", "NONE"}, func(c *Config) any { return &at(c).ClientAuth },
-			"Whether a client must present a certificate: NEED requires a valid certificate, WANT verifies a certificate if one is presented, and "+
-				"NONE does not request a certificate.").secures(),
+			"NEED requires a valid client certificate, WANT verifies one if it is presented, and NONE requests none. Without a truststore, "+
+				"NEED prevents the start, and WANT means NONE.").secures(),
 	}
 }
 
@@ -244,9 +239,9 @@ func (l *loader) validateClientTLS() {
 		l.fail(clientSSL+key, err.Error())
 	}
 	l.warnUnsupported(clientSSL, t)
-	if t.TrustStore == "" && c.ClientCerts.TrustStore == "" && t.ClientAuth != "NONE" {
-		l.warnings = append(l.warnings, Warning{Source: l.in.path, Key: clientSSL + "trustStore.location", Text: "is not set: client " +
-			"certificates are verified against the system's CAs"})
+	if t.TrustStore == "" && c.ClientCerts.TrustStore == "" && t.ClientAuth == "NEED" {
+		l.fail(clientSSL+"trustStore.location", "is required when ssl.clientAuth is need, which is the default; it must name a truststore "+
+			"that holds the certificates of the clients' CAs. If clients have no certificates, set ssl.clientAuth=none")
 	}
 }
 

@@ -168,10 +168,10 @@ func TestWrongKeysOfTLSPort(t *testing.T) {
 	}
 }
 
-// With client.certReload, a renewed certificate and new CAs take effect without a restart. An invalid file changes nothing.
+// A renewed certificate and new CAs take effect without a restart. An invalid file changes nothing.
 func TestTLSPortTakesRenewedFiles(t *testing.T) {
 	t.Parallel()
-	s := startSecure(t, "client.certReload=true", "ssl.clientHostnameVerification=true")
+	s := startSecure(t, "ssl.clientHostnameVerification=true")
 	conf := configOf(t, s.Member)
 	key, trust := conf.ClientTLS.KeyStore, conf.ClientTLS.TrustStore
 	shown := func(by *issuer) (serial string, err error) {

@@ -29,7 +29,7 @@ func TestRevocationClosesOpenConnections(t *testing.T) {
 		}
 	}
 	e := servertest.New(t, servertest.Options{Voters: 2, Keys: servertest.Keys("sslQuorum=true", "client.portUnification=true",
-		"client.certReload=true", "ssl.trustStore.location="+trust, "ssl.quorum.trustStore.location="+trust)})
+		"ssl.trustStore.location="+trust, "ssl.quorum.trustStore.location="+trust)})
 	var memberKey string
 	for _, m := range e.Members {
 		memberKey = ca.Store(certtest.Named(m.HostName(), "127.0.0.1"))

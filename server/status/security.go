@@ -165,8 +165,8 @@ func (a *assessment) security() {
 				"failed to reload %s", m.name(), text)
 		}
 		for _, file := range m.Facts.Security.NotInUse {
-			a.find(fileNotInUse, Note, m.ID, "%s has changed, but is not in use yet on %s: restart the server, and set "+
-				"client.certReload=true to avoid that in the future", file, m.name())
+			a.find(fileNotInUse, Note, m.ID, "%s has changed, but is not in use yet on %s, where client.certReload is off: restart the server",
+				file, m.name())
 		}
 	}
 	revokes := slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.revokes })

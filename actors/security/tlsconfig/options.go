@@ -23,7 +23,8 @@ type Options struct {
 	// CipherSuites lists the enabled suites. Empty means all that Go considers secure. A TLS version without an enabled suite is disabled,
 	// and the TLS 1.3 suites can only be enabled together.
 	CipherSuites []uint16
-	// ClientAuth is the policy for client certificates.
+	// ClientAuth is the policy for client certificates, which are never verified against the system's CAs. Without a truststore, New
+	// fails for tls.RequireAndVerifyClientCert, and otherwise no certificate is requested.
 	ClientAuth tls.ClientAuthType
 	// SkipHostname disables a client's host name verification.
 	SkipHostname bool

@@ -40,6 +40,12 @@ type Source struct {
 
 // New loads the files. If the keystore or truststore is at fault, the error wraps ErrKey or ErrTrust and names the file.
 func New(o Options) (s *Source, err error) {
+	if o.Trust.Path == "" && o.ServerTrust.Path == "" { // anyone can obtain a certificate from one of the system's CAs
+		if o.ClientAuth == tls.RequireAndVerifyClientCert {
+			return nil, fmt.Errorf("%w: clients must present certificates, so it must name a file with the certificates of their CAs", ErrTrust)
+		}
+		o.ClientAuth = tls.NoClientCert
+	}
 	s = &Source{o: o, role: certpath.Server, dropped: new(droppedRevocations)}
 	s.lookup = func(ctx context.Context, address string) ([]string, error) {
 		return confirmedNames(ctx, net.DefaultResolver, address)

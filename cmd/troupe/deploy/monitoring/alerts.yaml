@@ -220,7 +220,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate {{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          action: "Replace the file with a renewed certificate. It is reloaded without a restart; for the client port this requires client.certReload=true"
+          action: "Replace the file with a renewed certificate. It is reloaded without a restart"
 
       - alert: TroupeFewFilesLeft
         expr: process_open_fds{job="troupe"} / process_max_fds{job="troupe"} > 0.85

@@ -121,7 +121,7 @@
 {{- $jks = or $jks (not (empty (or $tls.existingSecretKeystoreKey $tls.existingSecretTruststoreKey))) -}}
 {{- $files := dict "keyStore" ($tls.existingSecretKeystoreKey | default (ternary "zookeeper.keystore.jks" "tls.crt" $jks)) -}}
 {{- $trust := $tls.existingSecretTruststoreKey | default (ternary "zookeeper.truststore.jks" "ca.crt" $jks) -}}
-{{- /* Without a truststore the server trusts the system's CAs, so it is omitted only if no setting can request client certificates. */ -}}
+{{- /* The server accepts no client certificate without a truststore, so it is omitted only if no setting can request one. */ -}}
 {{- $verifies := or (eq $kind "quorum") (ne $tls.auth "none") (include "troupe.override" (list $root "ssl.clientAuth") | lower | trimPrefix "none") -}}
 {{- $unknown := and (or $root.Values.extraEnvVarsCM $root.Values.extraEnvVarsSecret) (not $data) -}}
 {{- range $root.Values.extraEnvVars -}}
@@ -179,7 +179,6 @@ quorum.auth.serverRequireSasl=true
 {{- end }}
 {{- if .Values.tls.client.enabled }}
 secureClientPort={{ .Values.containerPorts.tls }}
-client.certReload=true
 {{ include "troupe.tlsSettings" (list . "client" "ssl") }}
 {{- end }}
 {{- if .Values.tls.quorum.enabled }}
