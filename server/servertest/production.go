@@ -81,7 +81,8 @@ func (e *Ensemble) Add(spares ...*Member) {
 	e.runInit(spares, "--add")
 }
 
-// Replace is like Add, but uses --replace, which also drops the old member from the lists of hosts. It does not change the membership.
+// Replace is like Add, but uses --replace, which also drops the old member from the lists of hosts and revokes its certificate.
+// It does not change the membership.
 func (e *Ensemble) Replace(old, spare *Member) {
 	e.t.Helper()
 	e.runInit([]*Member{spare}, "--replace", old.IP())

@@ -115,7 +115,7 @@ func TestBucketRebuildsALostEnsemble(t *testing.T) {
 
 // The steps are those of the manual's section "All disks are lost".
 func TestBucketRebuildsFromEncryptedBackups(t *testing.T) {
-	u := newBucketUser(t, servertest.Options{Voters: 3, Profile: servertest.Production, InitFlags: []string{"--encrypt-backups"}})
+	u := newBucketUser(t, servertest.Options{Voters: 3, Profile: servertest.Production, InitFlags: []string{"--backup-dir", bucketURL}})
 	deploy := func() *client.Client {
 		for _, m := range u.e.Members {
 			m.Deploy()

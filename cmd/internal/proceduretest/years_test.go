@@ -49,7 +49,7 @@ func TestEnsembleLastsForYears(t *testing.T) {
 	o.changeSettings(editedSettings...)
 	o.pass(3*month, status.OK)
 	o.replaceHost()
-	o.revokeHost()
+	o.refuseOldHost()
 	o.addAndRemoveObserver()
 	o.renewCertificates()
 	o.rotateCAs()
@@ -96,8 +96,8 @@ func (o *owner) replaceHost() {
 	o.shell("troupe init zk4 --out prod --replace zk3")
 	o.shell("troupe leave zk3 --yes")
 	o.expectServing(status.Degraded, status.FewVoters, status.NoSpare)
+	o.push("zoo.cfg", "member-ca.pem")
 	o.deploy(4)
-	o.push("zoo.cfg")
 	r := o.expectServing(status.OK)
 	added := o.machine(4)
 	config, err := os.ReadFile(filepath.Join(added.HostDir(), "zoo.cfg"))
@@ -113,15 +113,9 @@ func (o *owner) replaceHost() {
 	added.AwaitLog("operation=setData") // the audit log
 }
 
-// revokeHost locks out the replaced machine, for longer than a CRL usually lasts.
-func (o *owner) revokeHost() {
+// refuseOldHost requires that the replaced machine stays locked out, for longer than a CRL usually lasts.
+func (o *owner) refuseOldHost() {
 	old := o.machine(3)
-	for _, m := range o.members() {
-		_, err := o.handshake(m, o.certificate(old))
-		o.must(err)
-	}
-	o.shell("troupe cert revoke zk3 --dir prod")
-	o.pushTruststores()
 	o.requireRefused(o.certificate(old))
 	o.pass(2*month, status.OK)
 	o.elect()
@@ -157,7 +151,7 @@ func (o *owner) addAndRemoveObserver() {
 	o.shell("troupe init zk5 --out prod --remove")
 	o.shell("troupe leave zk5 --yes")
 	o.retire(5, o.stop)
-	o.push("zoo.cfg")
+	o.push("zoo.cfg", "member-ca.pem")
 	if r := o.expectServing(status.OK); len(r.Members) != 3 {
 		o.t.Fatalf("the members are %+v", r.Members)
 	}

@@ -24,7 +24,8 @@ const (
 func backupKeyPath(dir string) string { return filepath.Join(dir, adminDir, backupKeyFile) }
 
 func backupKeyAdvice(dir string) string {
-	return fmt.Sprintf("\nBackups cannot be restored without the key %s. Keep a copy of it, apart from the backups.\n", backupKeyPath(dir))
+	return fmt.Sprintf("\nBackups are encrypted, and cannot be restored without the key %s. Keep a copy of it, apart from the backups.\n",
+		backupKeyPath(dir))
 }
 
 // readBackupKey returns the original key file, or nil if no host has a key either. It fails if a host's copy has a key that the original

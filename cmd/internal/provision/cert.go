@@ -48,6 +48,7 @@ func (h holder) path() string {
 type certCommand struct {
 	dir        string
 	days       int
+	renewDays  int // 0 keeps the lifetime of each certificate
 	aliases    []string
 	superseded bool
 	only       string // the kind of CA to rotate; empty means both
@@ -77,11 +78,13 @@ func NewCert() *cobra.Command {
 	}
 	for _, sub := range []*cobra.Command{clients, members, renew} {
 		sub.ValidArgsFunction = cobra.NoFileCompletions
-		addDays(sub.Flags(), &c.days)
 		if sub != clients {
 			sub.Flags().StringSliceVar(&c.aliases, "alias", nil, "additional DNS `name` or IP address of the members; renewals keep it")
 		}
 	}
+	addDays(clients.Flags(), &c.days)
+	addDays(members.Flags(), &c.days)
+	addRenewDays(renew.Flags(), &c.renewDays)
 	revoke := &cobra.Command{
 		Use: "revoke HOST or NAME or FILE...", Short: "Revoke the certificates of members and clients", Long: revokeLong,
 		Example: "  troupe cert revoke billing --dir prod\n  troupe cert revoke zk1 --superseded --dir prod",
@@ -94,7 +97,7 @@ func NewCert() *cobra.Command {
 		RunE: locked(&c.dir, c.rotate),
 	}
 	rotate.Flags().StringVar(&c.only, "ca", "", "replace only the CA of this `kind`: member or client")
-	addDays(rotate.Flags(), &c.days)
+	addRenewDays(rotate.Flags(), &c.renewDays)
 	root.AddCommand(clients, members, renew, revoke, rotate, &cobra.Command{
 		Use: "list", Short: "List the certificates in the directory with their expiry dates",
 		Example: "  troupe cert list --dir prod", Args: cobra.NoArgs, RunE: c.list,
@@ -108,7 +111,7 @@ type planner func(b *batch, names []string, aliases []host) ([]holder, error)
 // writing returns a subcommand that writes the planned files and lists them.
 func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error {
 	return locked(&c.dir, func(cmd *cobra.Command, names []string) error {
-		err := checkDays(c.days)
+		err := checkDays(cmd.Flags())
 		var aliases []host
 		for _, text := range c.aliases {
 			h, invalid := parseHost(text)
@@ -156,7 +159,7 @@ func (c *certCommand) load() (*settings, *ledger, []holder, error) {
 		return nil, nil, nil, err
 	}
 	l, errLedger := loadLedger(c.dir)
-	holders, errHolders := c.holders(s)
+	holders, errHolders := holdersIn(c.dir, s)
 	return s, l, holders, errors.Join(errLedger, errHolders)
 }
 
@@ -244,7 +247,7 @@ func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder,
 		if err != nil {
 			return nil, err
 		}
-		keyStore, err := issuer.issue(l.subject(h, aliases), c.days, Now())
+		keyStore, err := issuer.issue(l.subject(h, aliases), cmp.Or(c.renewDays, l.lifetime(h)), Now())
 		if err != nil {
 			return nil, err
 		}
@@ -290,16 +293,16 @@ func (l *ledger) subject(h holder, aliases []host) subject {
 	return memberSubject(host(h.name), append(kept, aliases...)...)
 }
 
-// holders returns the hosts of the ensemble, and all other members and clients that have a certificate in the directory.
-func (c *certCommand) holders(s *settings) ([]holder, error) {
+// holdersIn returns the hosts of the ensemble, and all other members and clients that have a certificate in the directory.
+func holdersIn(out string, s *settings) ([]holder, error) {
 	var holders []holder
 	for _, h := range s.Hosts {
 		holders = append(holders, holder{member, string(h)})
 	}
 	for _, k := range []kind{member, client} {
-		dir := c.dir
+		dir := out
 		if k == client {
-			dir = filepath.Join(c.dir, adminDir, clientsDir)
+			dir = filepath.Join(out, adminDir, clientsDir)
 		}
 		entries, err := os.ReadDir(dir)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -308,7 +311,7 @@ func (c *certCommand) holders(s *settings) ([]holder, error) {
 		for _, entry := range entries {
 			h := holder{k, entry.Name()}
 			valid := k == member && host(h.name).check() == nil || k == client && clientName.MatchString(h.name) && h.name != prometheusDir
-			if _, err := os.Stat(filepath.Join(c.dir, h.path())); err == nil && valid && !slices.Contains(holders, h) {
+			if _, err := os.Stat(filepath.Join(out, h.path())); err == nil && valid && !slices.Contains(holders, h) {
 				holders = append(holders, h)
 			}
 		}

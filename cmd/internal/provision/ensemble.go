@@ -143,6 +143,7 @@ type hostChange struct {
 	days           int    // the validity of their certificates
 	aliases        []host // set by inheritAliases
 	resized        bool   // set by changeHosts if it has changed the bootstrapExpect of a remaining host
+	revokeLater    bool   // set by changeHosts if the removed hosts must leave before their certificates are revoked
 }
 
 // changeHosts returns the files that apply a change to the ensemble in dir, and its new settings.
@@ -156,6 +157,7 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 	if err != nil {
 		return nil, nil, err
 	}
+	losesQuorum := 2*remaining.voters() <= old.voters()
 	if c.observers {
 		remaining.Observers = append(remaining.Observers, c.added...)
 	}
@@ -178,9 +180,23 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 			config.set("bootstrapExpect", strconv.Itoa(after))
 		}
 	}
+	members, err := loadAuthority(dir, member)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, h := range c.removed {
+		c.removed[i] = old.Hosts[indexOf(old.Hosts, h)] // the spelling of its directory
+	}
+	// A member that runs in dir applies a CRL immediately, which must not take the quorum that troupe leave needs.
+	c.revokeLater = losesQuorum && slices.ContainsFunc(configs, b.hasData)
+	if len(c.removed) > 0 && !c.revokeLater {
+		if err := b.revokeHosts(c.removed, remaining, members); err != nil {
+			return nil, nil, err
+		}
+	}
 	if len(c.added) > 0 {
 		b.inheritAliases(c, old.Hosts)
-		if err := b.extend(c, remaining, configs, now); err != nil {
+		if err := b.extend(c, remaining, configs, members, now); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -190,8 +206,18 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 	return b, &next, b.updateLists(old, &next)
 }
 
+// hasData reports whether a host's data directory exists on this machine, as it does if the member runs in the batch's directory.
+func (b *batch) hasData(c *hostConfig) bool {
+	path := c.get("dataDir")
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(b.dir, string(c.host), path)
+	}
+	_, err := os.Stat(path)
+	return err == nil
+}
+
 // extend adds the directories of the hosts that a change adds. The configurations are those of the remaining hosts.
-func (b *batch) extend(c *hostChange, remaining *settings, configs []*hostConfig, now time.Time) error {
+func (b *batch) extend(c *hostChange, remaining *settings, configs []*hostConfig, members *authority, now time.Time) error {
 	for _, h := range c.added {
 		dir := filepath.Join(b.dir, string(h))
 		if _, err := os.Lstat(dir); err == nil {
@@ -199,7 +225,7 @@ func (b *batch) extend(c *hostChange, remaining *settings, configs []*hostConfig
 				"then move the directory out of %s and repeat this command", dir, h, b.dir)
 		}
 	}
-	issuer, err := loadCA(b.dir, member)
+	clients, err := loadAuthority(b.dir, client)
 	if err != nil {
 		return err
 	}
@@ -209,12 +235,8 @@ func (b *batch) extend(c *hostChange, remaining *settings, configs []*hostConfig
 			return err
 		}
 	}
-	for i, k := range []kind{member, client} { // sharedFiles begins with their truststores
-		a, err := loadAuthority(b.dir, k)
-		if err != nil {
-			return err
-		}
-		text, _, err := b.prevailingFile(k.caFile(), configs)
+	for i, a := range []*authority{members, clients} { // sharedFiles begins with their truststores
+		text, _, err := b.prevailingFile(a.kind.caFile(), configs)
 		if err != nil {
 			return err
 		}
@@ -227,7 +249,7 @@ func (b *batch) extend(c *hostChange, remaining *settings, configs []*hostConfig
 	if len(configs) == 0 {
 		b.warn("no remaining host has its zoo.cfg in %s, so the new hosts have the settings of the first troupe init: repeat your edits", b.dir)
 	}
-	return b.addHosts(c, remaining, configs, issuer, shared, now)
+	return b.addHosts(c, remaining, configs, members.current, shared, now)
 }
 
 func (s *settings) voters() int { return len(s.Hosts) - len(s.Observers) }

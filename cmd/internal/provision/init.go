@@ -28,15 +28,15 @@ listens only on that address, and one with a DNS name listens on all interfaces.
 public address, pass --listen-all, and restrict the ports with a firewall. It also applies to hosts that you add later, and can be
 passed with --add, --observer or --replace for only those hosts.
 
-With --add, --observer or --replace, the command writes the directories of further hosts of the ensemble in DIR. They get the
-settings that the zoo.cfg files of the remaining hosts in DIR have now, and the files that those settings name. With --remove, it
-drops the hosts from the ensemble's lists. These flags change existing files: the join= line in each remaining host's zoo.cfg,
-bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and, unless you have edited
-them, admin/env and the Prometheus configuration. A new certificate has the aliases that all hosts share.
+--add, --observer and --replace write the directories of further hosts in DIR. They get the remaining hosts' current settings, the files
+that those name, and the aliases that all certificates share. --remove and --replace drop hosts, and revoke their certificates in each
+member-ca.pem; if members that run in DIR would lose their quorum, that becomes a printed step. These flags also change join= in each
+zoo.cfg, bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and, unless you have
+edited them, admin/env and the Prometheus configuration.
 
-With --encrypt-backups, the command creates the key file DIR/admin/backup.key, gives each host a copy and backup.keyFile, and makes
-admin/env export $TROUPE_AGE_KEY_FILE. Without HOST, it does that for the ensemble in DIR, and keeps an existing key file. Repeat
-it after you have added a key to that file, to update the hosts' copies. See troupe help backup-and-restore.
+--encrypt-backups creates the key file DIR/admin/backup.key, gives each host a copy and backup.keyFile, and makes admin/env export
+$TROUPE_AGE_KEY_FILE. It is the default for an absolute or s3:// --backup-dir, unless you pass --encrypt-backups=false. Without HOST,
+it applies to the ensemble in DIR, and gives the hosts an existing key file again. See troupe help backup-and-restore.
 
 With --follow-zookeeper, the members copy a running ZooKeeper, and also accept clients without TLS or a login. After troupe takeover,
 --finish-migration changes each zoo.cfg in DIR to the usual settings, and keeps your other edits. Pass --plaintext-clients,
@@ -79,8 +79,8 @@ func NewInit(alerts string) *cobra.Command {
 	set.StringVar(&i.out, "out", "", "`directory` to write to (required)")
 	set.BoolVar(&i.add, "add", false, "add the hosts to the ensemble in --out")
 	set.BoolVar(&i.observer, "observer", false, "like --add, but the hosts never vote; the default if --replace names only observers")
-	set.BoolVar(&i.remove, "remove", false, "drop the hosts from the lists of hosts of the ensemble in --out")
-	set.StringSliceVar(&i.replace, "replace", nil, "like --add, and drop this `host` from the lists of hosts")
+	set.BoolVar(&i.remove, "remove", false, "drop the hosts from the ensemble in --out, and revoke them")
+	set.StringSliceVar(&i.replace, "replace", nil, "like --add, and --remove for this `host`")
 	set.BoolVar(&i.finish, "finish-migration", false, "end --follow-zookeeper in the files of the ensemble in --out; takes no HOST")
 	addDays(set, &i.days)
 	_ = c.MarkFlagDirname("out") // fails only for an unknown flag
@@ -97,22 +97,12 @@ func (i *initCommand) checkArgs(cmd *cobra.Command, args []string) error {
 	return cobra.RangeArgs(1, maxHosts)(cmd, args)
 }
 
-func addDays(set *pflag.FlagSet, days *int) {
-	set.IntVar(days, "days", defaultDays, "`number` of days for which the certificates are valid")
-}
-
-func checkDays(days int) error {
-	if days < 1 || days > caDays {
-		return fmt.Errorf("invalid --days %d; allowed: 1 to %d", days, caDays)
-	}
-	return nil
-}
-
 func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	hosts, err := parseHosts(args)
 	replaced, errReplaced := parseHosts(i.replace)
 	extend := i.add || i.observer || i.remove || cmd.Flags().Changed("replace")
-	if err := errors.Join(err, errReplaced, i.check(extend, len(args)), i.settings.checkZooKeeper(hosts)); err != nil {
+	errFlags := errors.Join(i.check(extend, len(args)), checkDays(cmd.Flags()))
+	if err := errors.Join(err, errReplaced, errFlags, i.settings.checkZooKeeper(hosts)); err != nil {
 		return operate.UsageError{Err: err}
 	}
 	if err := i.settings.checkPreferred(hosts); err != nil {
@@ -169,7 +159,7 @@ func (i *initCommand) check(extend bool, hosts int) error {
 	case s.AnonymousClients && s.CertLogins:
 		return errors.New("--anonymous-clients and --cert-logins are mutually exclusive: with the first, no client needs a login")
 	}
-	return errors.Join(checkDays(i.days), s.check())
+	return s.check()
 }
 
 func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
@@ -185,6 +175,9 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 		}
 		return fmt.Errorf("%s already exists and is never overwritten: choose another --out, or pass --add to add hosts to that ensemble",
 			filepath.Join(i.out, adminDir))
+	}
+	if !i.settingFlags.Changed("encrypt-backups") {
+		s.EncryptBackups = s.backupsLeaveDataDisk()
 	}
 	s.Hosts, s.BootstrapExpect, s.Dir, s.RecordsIssued = hosts, len(hosts), admin, true
 	b, err := newEnsemble(i.out, s, i.alerts, i.days, Now())
@@ -275,9 +268,8 @@ func (i *initCommand) printChange(out io.Writer, c hostChange, voters int) {
 	for _, h := range c.removed {
 		fmt.Fprintf(out, "  troupe leave %s\n", h.canonical())
 	}
-	for _, h := range c.removed {
-		fmt.Fprintf(out, "\nOnce %s has left, revoke its certificate and delete its directory:\n\n  troupe cert revoke %[1]s --dir %s\n"+
-			"  rm -r -- %s\n", h, messages.ShellWord(i.out), messages.ShellWord(filepath.Join(i.out, string(h))))
+	if len(c.removed) > 0 {
+		i.printRevocation(out, c)
 	}
 	fmt.Fprintln(out)
 	if len(c.added) > 0 {
@@ -292,6 +284,22 @@ func (i *initCommand) printChange(out io.Writer, c hostChange, voters int) {
 	}
 	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host.", restart)
 	fmt.Fprintf(out, "Give Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
+}
+
+// printRevocation prints the steps that follow the departure of the removed hosts.
+func (i *initCommand) printRevocation(out io.Writer, c hostChange) {
+	if c.revokeLater {
+		fmt.Fprintf(out, "\nTheir certificates are still valid, because the members that run in %s need them for a quorum until then. "+
+			"Afterward, revoke them:\n\n", i.out)
+		for _, h := range c.removed {
+			fmt.Fprintf(out, "  troupe cert revoke %s --dir %s\n", h, messages.ShellWord(i.out))
+		}
+	}
+	fmt.Fprint(out, "\nThen copy member-ca.pem to every remaining host, from that host's directory. It revokes the old members' "+
+		"certificates,\nwhich a host accepts until it has the file. Delete their directories:\n\n")
+	for _, h := range c.removed {
+		fmt.Fprintf(out, "  rm -r -- %s\n", messages.ShellWord(filepath.Join(i.out, string(h))))
+	}
 }
 
 // otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.

@@ -89,6 +89,7 @@ type ledger struct {
 	dir    string
 	issued []*x509.Certificate
 	lists  []*revocation.List
+	cas    []*x509.Certificate
 }
 
 func loadLedger(dir string) (*ledger, error) {
@@ -98,6 +99,7 @@ func loadLedger(dir string) (*ledger, error) {
 		path := filepath.Join(dir, adminDir, k.caFile())
 		trust, err := readTrust(path)
 		failed = errors.Join(failed, err)
+		l.cas = append(l.cas, trust.Trusted...)
 		for _, der := range trust.CRLs {
 			lists, err := revocation.ParseLists(der)
 			l.lists = append(l.lists, lists...)
@@ -225,13 +227,8 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 		if len(others) == len(selected) {
 			continue
 		}
-		if !s.RecordsIssued && len(a.signers()[0].cert.Subject.OrganizationalUnit) == 0 { // only a CA from a rotation has a unit
-			b.warn("release 0.2 has written %s and kept no record of certificates: those that it has replaced, or whose files are gone, "+
-				"stay valid until you revoke a copy of the file or run troupe cert rotate-ca", c.dir)
-		}
 		selected, ofMember = others, ofMember || k == member
-		b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, k.caFile()) // first, so that a repeated command finds these CRLs
-		if err := a.publish(b, l.with(holders)); err != nil {
+		if err := a.publishCRLs(b, s, l.with(holders)); err != nil {
 			return err
 		}
 		fmt.Fprintf(&report, "Copy %s to every host, from that host's directory. No restart is needed.\n", k.caFile())
@@ -248,6 +245,40 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 	}
 	b.checkMembers(s, holders)
 	return commit(cmd, b, l.installFirst(l.with(holders), revoked)+report.String())
+}
+
+// revokeHosts revokes all known certificates of hosts that leave the ensemble. The settings list the remaining hosts.
+func (b *batch) revokeHosts(hosts []host, s *settings, a *authority) error {
+	l, errLedger := loadLedger(b.dir)
+	holders, errHolders := holdersIn(b.dir, s)
+	if err := errors.Join(errLedger, errHolders); err != nil {
+		return err
+	}
+	for _, h := range hosts {
+		certs := l.of(holder{member, string(h)})
+		if len(certs) == 0 {
+			b.warn("%s has no record of a certificate of %s: pass a copy of its file to troupe cert revoke, or use troupe cert rotate-ca", b.dir, h)
+		}
+		for _, cert := range certs {
+			if issuer := l.revoker(a, cert); issuer == nil {
+				b.warn("%s has a certificate from another CA, with the serial number %X: revoke it there", h, cert.SerialNumber)
+			} else if err := l.add(a, issuer, cert); err != nil {
+				return err
+			}
+		}
+	}
+	b.checkMembers(s, holders)
+	return a.publishCRLs(b, s, l.with(holders))
+}
+
+// publishCRLs is like publish, after certificates have been revoked.
+func (a *authority) publishCRLs(b *batch, s *settings, holders []holder) error {
+	if !s.RecordsIssued && len(a.signers()[0].cert.Subject.OrganizationalUnit) == 0 { // only a CA from a rotation has a unit
+		b.warn("release 0.2 has written %s and kept no record of certificates: those that it has replaced, or whose files are gone, "+
+			"stay valid until you revoke a copy of the file or run troupe cert rotate-ca", b.dir)
+	}
+	b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, a.kind.caFile()) // first, so that a repeated command finds these CRLs
+	return a.publish(b, holders)
 }
 
 // installFirst returns advice for the holders that have a valid successor of a revoked certificate, because they may not use it yet.

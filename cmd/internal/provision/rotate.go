@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/x509"
 	"errors"
@@ -112,7 +113,7 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 	if c.only != "" {
 		kinds = []kind{kind(c.only)}
 	}
-	switch err := checkDays(c.days); {
+	switch err := checkDays(cmd.Flags()); {
 	case err != nil:
 		return operate.UsageError{Err: err}
 	case rotationSteps[step] == "":
@@ -215,7 +216,7 @@ func (c *certCommand) issueAll(b *batch, l *ledger, a *authority, holders []hold
 		return err
 	}
 	for _, h := range holders {
-		keyStore, err := a.next.issue(l.subject(h, nil), c.days, Now())
+		keyStore, err := a.next.issue(l.subject(h, nil), cmp.Or(c.renewDays, l.lifetime(h)), Now())
 		if err != nil {
 			return err
 		}

@@ -70,7 +70,8 @@ func TestCertAdvice(t *testing.T) {
 	expect("revoke app", "release 0.2", true)
 
 	runCert(t, dir, "init zk4 --replace zk3")
-	expect("renew", "zk3 got a new member certificate", true)
+	expect("renew", "warning", false)
+	expect("renew zk3", "zk3 got a new member certificate", true)
 	provisionIn(t, dir, "init zk3 --add --out DIR", 1, "troupe cert revoke zk3")
 	runCert(t, dir, "cert revoke zk3")
 	expect("renew", "warning", false)

@@ -44,6 +44,28 @@ func removeProvisioned(t *testing.T, dir string, names ...string) {
 	}
 }
 
+func TestInitEncryptsBackupsThatLeaveTheDataDisk(t *testing.T) {
+	for flags, encrypted := range map[string]bool{
+		"": false, "--no-backups": false, "--backup-dir ./other": false, "--backup-dir ./other --encrypt-backups": true,
+		"--backup-dir /mnt/backups": true, "--backup-dir /mnt/backups --encrypt-backups=false": false,
+		"--backup-dir s3://backups/zk": true, "--backup-dir s3://backups/zk --encrypt-backups=false": false,
+	} {
+		dir := cmdtest.MemoryDir(t)
+		if out := initOutput(t, dir, "a b "+flags); strings.Contains(out, filepath.Join(dir, "admin", "backup.key")) != encrypted {
+			t.Errorf("%q: wrong output:\n%s", flags, out)
+		}
+		if !strings.HasSuffix(flags, "--encrypt-backups") {
+			provisionIn(t, dir, "init a b --out DIR "+flags, 1, "never overwritten")
+		}
+		key := runCert(t, dir, "init c --add", "init d --replace b")["admin/backup.key"]
+		if encrypted {
+			checkBackupKey(t, dir, key, "a", "c", "d")
+		} else if key != "" || loadHost(t, dir, "a").Backup.KeyFile != "" || loadHost(t, dir, "d").Backup.KeyFile != "" {
+			t.Errorf("%q: the backups are encrypted", flags)
+		}
+	}
+}
+
 func TestInitKeepsTheBackupKey(t *testing.T) {
 	dir := cmdtest.MemoryDir(t)
 	r := cmdtest.RunWith(t, plain.newRoot(), execute, "init", "a", "b", "c", "--encrypt-backups", "--out", dir)

@@ -158,7 +158,7 @@ func TestInitCountsTheVotersInTheConfigurations(t *testing.T) {
 		r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+step.args), "--out", dir)...)
 		if r.Err != nil || loadHost(t, dir, "a").Join.BootstrapExpect != step.expect || strings.Contains(r.Stdout, "troupe roll") != step.roll ||
 			strings.Contains(r.Stdout, "roll --force") != (step.expect == 2) ||
-			strings.Contains(r.Stdout, "troupe cert revoke") != strings.Contains(step.args, "--re") {
+			strings.Contains(r.Stdout, "copy member-ca.pem") != strings.Contains(step.args, "--re") {
 			t.Errorf("%s: %v", step.args, r)
 		}
 	}

@@ -126,7 +126,7 @@ func TestInitEnvironment(t *testing.T) {
 	}
 	const script = `. "$1/admin/env" && echo "$TROUPE_SERVER" && echo "$TROUPE_SASL_PASSWORD" && cat "$TROUPE_TLS_TRUST_STORE"`
 	r := cmdtest.Command(t, "sh", "-euc", script, "sh", dir).Run()
-	if r.Stdout != "zk1:2281,[::3]:2281,zk4:2281\n"+files["admin/password"]+files["zk4/member-ca.pem"] {
+	if r.Stdout != "zk1:2281,[::3]:2281,zk4:2281\n"+files["admin/password"]+files["admin/member-ca.pem"] {
 		t.Errorf("env: %v", r)
 	}
 }
