@@ -3,6 +3,7 @@
 package proceduretest
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 )
@@ -313,6 +314,9 @@ func replaceMachine(id int) func(*operator) {
 }
 
 func besideOldMachine(o *operator, n int) {
+	if o.production() { // troupe init has revoked its certificate, which would hide the guards that these rows test
+		o.troupe("cert", "renew", o.machine(n).IP(), "--dir", filepath.Dir(o.e.AdminDir()))
+	}
 	o.switchOn(n)
 	o.check()
 	o.kill(n)
