@@ -42,6 +42,15 @@ func IsOpenACL(acl []ACL) bool {
 	return acl[0].Perms&PermAll == PermAll && acl[0].ID.Scheme == SchemeWorld && acl[0].ID.ID == WorldAnyone
 }
 
+// InheritedACL returns the ACL with which a create requests the ACL of its parent. Only the leader can resolve that, because the parent may
+// still be in flight. The request repeats the open entry as no library does, so a leader that does not know it stores the open ACL.
+func InheritedACL() []ACL { return slices.Clone(inheritedACL) }
+
+// IsInheritedACL reports whether acl is InheritedACL.
+func IsInheritedACL(acl []ACL) bool { return slices.Equal(acl, inheritedACL) }
+
+var inheritedACL = slices.Repeat(WorldACL(PermAll), 3)
+
 // WithoutSecrets returns a node's data, or nil if the node holds the stored users. Code that shows data regardless of ACLs must use it.
 func WithoutSecrets(path string, data []byte) []byte {
 	if path == UsersTablePath {

@@ -57,15 +57,15 @@ func (e *Env) submit(m *stageSubmit) {
 	e.runner.tell(m)
 }
 
-// Create submits the creation of a node. flags are those of the client protocol. Every client may read and write the node, unless it is
-// a state node; see StatePath.
+// Create submits the creation of a node. flags are those of the client protocol. The node gets the ACL of its parent, unless it is a
+// state node; see StatePath.
 func (e *Env) Create(path string, data []byte, flags int32, done func(Answer) []Item) {
 	if messages.HasPathPrefix(path, e.StatePath("")) {
 		r := jute.CreateRequest{Path: path, Data: data, ACL: stateACL(e.env.Options), Flags: flags}
 		e.submit(&stageSubmit{op: messages.OpCreate, body: r.Append(nil, messages.OpCreate), done: done, state: path})
 		return
 	}
-	r := jute.CreateRequest{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), Flags: flags}
+	r := jute.CreateRequest{Path: path, Data: data, ACL: messages.InheritedACL(), Flags: flags}
 	e.Submit(messages.OpCreate, r.Append(nil, messages.OpCreate), done)
 }
 

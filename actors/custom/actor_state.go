@@ -17,7 +17,7 @@ const statesPath = messages.SystemPath + "/stages"
 // Create gives such a node and its ancestors an ACL with which every client may read them, but only stages, the super user and
 // sasl.rootUsers may change or delete them. It also creates the missing ancestors. All members share the state nodes of a stage.
 //
-// Create each state node with Create or service.State: the Go client gives a node an open ACL even there. A node that a client created
+// Create each state node with Create or service.State, because the Go client does not protect the ancestors. A node that a client created
 // before the stage first ran keeps its value, type and children, so validate the value. Quotas do not apply to state nodes, skipACL
 // disables their protection, and they remain when the stage is removed.
 func (e *Env) StatePath(name string) string {

@@ -38,6 +38,9 @@ type Key struct {
 	// PerMember specifies that the value may differ between the members of an ensemble, as the name of a local file does. troupe status
 	// reports a difference in any other key of a durable consumer or of a stage that can reject requests.
 	PerMember bool
+	// Protect marks a KeyPath whose node holds rules for all clients. If the ensemble has stored users, only admins may then create that
+	// node, and only admins and the clients that its ACL names may change it, even if it is open.
+	Protect Protection
 }
 
 func (k *Key) check() error {
@@ -45,6 +48,9 @@ func (k *Key) check() error {
 		return fmt.Errorf("invalid key name %q: it must not be empty or contain a dot, an equals sign or a space, and the names %s and %s are "+
 			"reserved",
 			k.Name, policyKey.Name, limitKey.Name)
+	}
+	if k.Protect != 0 && k.Kind != KeyPath {
+		return fmt.Errorf("key %s has Protect, so its Kind must be KeyPath", k.Name)
 	}
 	if _, err := k.parse(k.Default); err != nil {
 		return fmt.Errorf("key %s has the invalid default %q: %w", k.Name, k.Default, err)

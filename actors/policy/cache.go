@@ -6,11 +6,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Cache holds the decoded node messages.SubtreesPath. A change takes effect when the tree has applied it, which its writer awaits.
+// Cache holds the decoded nodes of the stored users. A change takes effect when the tree has applied it, which its writer awaits.
 type Cache struct {
 	all     users.Subtrees
 	mzxid   messages.Zxid // of the node
 	checked messages.Zxid // the state of the tree in which the node was last looked up
+
+	hasUsers   bool
+	usersMzxid messages.Zxid
 }
 
 // Subtrees returns the subtrees in t.
@@ -28,4 +31,18 @@ func (c *Cache) Subtrees(t *tree.Tree) users.Subtrees {
 		c.mzxid = n.Mzxid()
 	}
 	return c.all
+}
+
+// HasUsers reports whether t has stored users. A table that cannot be decoded counts as having some.
+func (c *Cache) HasUsers(t *tree.Tree) bool {
+	n, ok := t.LookupString(messages.UsersTablePath)
+	if !ok || !messages.IsUserStoreACL(n.ACL()) {
+		return false
+	}
+	if n.Mzxid() != c.usersMzxid {
+		table, err := users.Parse(n.Data())
+		c.hasUsers = err != nil || len(table.All()) > 0
+		c.usersMzxid = n.Mzxid()
+	}
+	return c.hasUsers
 }

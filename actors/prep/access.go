@@ -26,9 +26,9 @@ func (p *Processor) allowed(r *messages.Request, path string, acl []messages.ACL
 // allowedChild reports whether a request may create or delete the node at path. The parent's ACL decides, except for a subtree's root.
 func (p *Processor) allowedChild(r *messages.Request, path, parentPath string, acl []messages.ACL, perm messages.Perm) bool {
 	if _, isRoot := p.subtrees()[path]; isRoot {
-		return fromServer(r) || p.client(r).MayReplaceRoot(path)
+		return p.mayChange(r, path, perm, fromServer(r) || p.client(r).MayReplaceRoot(path))
 	}
-	return p.allowed(r, parentPath, acl, perm)
+	return p.mayChange(r, path, perm, p.allowed(r, parentPath, acl, perm))
 }
 
 func (p *Processor) quotaACL() []messages.ACL {

@@ -46,9 +46,9 @@ func TestStoredAdminCreatesOnlyBelowTheRootAndQuotas(t *testing.T) {
 	directory := &users.Directory{}
 	directory.Set(new(users.Table).With(users.User{Name: "ann", Role: users.Admin}))
 	d.prep.auth.SASL().Users = directory
-	d.as(identityOf("amy")).mustCreate(messages.QuotaPath + "/red")
+	d.as(identityOf("amy")).mustCreate(messages.QuotaPath + "/amy")
 	d.wantAll(messages.ErrOK, d.createWith("/amy", "", amyOnly))
-	d.as(identityOf("ann")).mustCreate("/new", messages.QuotaPath+"/red/a")
+	d.as(identityOf("ann")).mustCreate("/new", messages.QuotaPath+"/amy/a")
 	d.wantAll(messages.ErrNoAuth, d.create("/amy/a", 0))
 }
 

@@ -52,6 +52,7 @@ func newPrepActor(env *stage.Env) *prepActor {
 	a.core.OnLimit(env.LogLimit)
 	a.core.pending.pace = pace{size: cmp.Or(env.Options.StepSize, steps.DefaultSize), pause: a.pause, aside: a.aside}
 	a.core.panicked, a.core.refusal = a.panicked, custom.NewCodecGuard(env)
+	a.core.stageNodes = custom.ProtectedNodes(env)
 	a.core.neverUsedMs = env.Options.Sweep.NeverUsed.Milliseconds()
 	a.core.timeClose = func() (ended func()) {
 		began := env.Clock.MonoUs()

@@ -47,6 +47,9 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 			return nil, code
 		}
 	}
+	if !p.mayChange(r, path, messages.PermCreate, true) { // only now is the name of a sequential node known
+		return nil, messages.ErrNoAuth
+	}
 	if code := p.checkPlace(path, parent.owner); code != messages.ErrOK {
 		return nil, code
 	}

@@ -78,7 +78,7 @@ func (p *Processor) removable(r *messages.Request, q *jute.RemoveRecursiveReques
 			p.pending.tree.Prefetch(len(next), func(j int) string { return next[j] })
 		}
 		node := p.pending.must(paths[i])
-		if !p.allowed(r, paths[i], node.acl, messages.PermDelete) {
+		if !p.mayChange(r, paths[i], messages.PermDelete, p.allowed(r, paths[i], node.acl, messages.PermDelete)) {
 			return nil, messages.ErrNoAuth
 		}
 		if int64(len(paths)+node.children) > int64(q.Limit) {

@@ -59,6 +59,7 @@ type Processor struct {
 	exceededQuotas []string                                   // paths of those quotas
 	quotaChanges   quotaChanges
 	subtreeCache   policy.Cache
+	stageNodes     []policy.StageNode
 	sender         policy.Client                        // the result of client, which therefore allocates nothing
 	overLimit      func(r *messages.Request, err error) // called when a request exceeds a limit; may be nil
 	inFlight       inFlight

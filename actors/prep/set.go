@@ -93,7 +93,7 @@ func (p *Processor) writable(r *messages.Request, path string, perm messages.Per
 	if !ok {
 		return node, messages.ErrNoNode
 	}
-	if !p.allowed(r, path, node.acl, perm) {
+	if !p.mayChange(r, path, perm, p.allowed(r, path, node.acl, perm)) {
 		return node, messages.ErrNoAuth
 	}
 	return node, messages.ErrOK

@@ -13,6 +13,9 @@ func (p *Processor) subtrees() users.Subtrees { return p.subtreeCache.Subtrees(p
 
 // createdACL returns the ACL of the node that q creates at path. acl is the result of fixACL.
 func (p *Processor) createdACL(r *messages.Request, q *jute.CreateRequest, path string, acl, parent []messages.ACL) []messages.ACL {
+	if messages.IsInheritedACL(q.ACL) && len(parent) > 0 && p.subtrees()[path].User == "" { // a subtree's root belongs to its owner
+		return parent
+	}
 	if len(p.subtrees()) == 0 {
 		return acl
 	}

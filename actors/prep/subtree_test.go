@@ -201,7 +201,7 @@ func TestOnlyAdminsChangeAProtectedQuota(t *testing.T) {
 	d.fillMemory(messages.OpCreate, "/red/n", 0)
 	const top = messages.QuotaPath + "/red"
 	const limits = top + "/" + messages.QuotaLimitNode
-	d.as(identityOf("amy")).mustCreate(top, limits, top+"/"+messages.QuotaStatNode)
+	d.as(superuser).mustCreate(top, limits, top+"/"+messages.QuotaStatNode)
 	d.wantAll(messages.ErrOK, d.set(limits, "byteHardLimit=10", -1))
 	d.apply()
 	d.as(identityOf("red"))

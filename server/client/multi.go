@@ -60,7 +60,7 @@ func (c *Client) MultiRead(ctx context.Context, ops ...Op) ([]OpResult, error) {
 // multi returns the results, and the reason for a failed operation if the server gave one.
 func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []Op) ([]OpResult, *messages.Rejection, error) {
 	sent := ops
-	if c.opts.Chroot != "" {
+	if c.opts.Chroot != "" || c.opts.InheritACL {
 		sent = make([]Op, len(ops))
 		for i, o := range ops {
 			sent[i] = c.moved(o)
@@ -80,12 +80,12 @@ func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []Op) ([]OpR
 	return results, reason, err
 }
 
-// moved puts the operation's path below the chroot.
+// moved puts the operation's path below the chroot, and applies Options.InheritACL.
 func (c *Client) moved(o Op) Op {
 	switch r := o.Record.(type) {
 	case jute.CreateRequest:
 		r.Path = c.createPath(r.Path, Mode(r.Flags))
-		o.Record = r
+		o.Record = c.withDefaults(r)
 	case jute.PathVersion:
 		r.Path = c.serverPath(r.Path)
 		o.Record = r

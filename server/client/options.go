@@ -54,6 +54,10 @@ type Options struct {
 	// do not name the custom stage that rejected a request; see RejectionOf. A memory limit is reported as ErrBadArguments.
 	NoReasons bool
 
+	// InheritACL is a low-level option that service.Dial sets. A node that is created without an ACL then gets that of its parent. ZooKeeper
+	// ignores the request, and stores the open ACL.
+	InheritACL bool
+
 	// Session and Password resume a session that another Client opened (see Client.Session); 0 opens a new one. Use the same Timeout as
 	// that Client did: a new leader applies the original timeout, so a longer one would let a lease outlast the session.
 	Session  SessionID

@@ -41,7 +41,7 @@ func (c *Client) ensure(ctx context.Context, dir string, o CreateOptions) error 
 	}
 	op := o.Mode.op(false)
 	create := func() error {
-		return c.do(ctx, &Call{Op: op}, c.clientPath(dir), CreateRecord(op, createRequest(dir, nil, o)), nil)
+		return c.do(ctx, &Call{Op: op}, c.clientPath(dir), CreateRecord(op, c.withDefaults(createRequest(dir, nil, o))), nil)
 	}
 	err := withParent(
 		func() error { return c.Retry(ctx, create) },

@@ -52,12 +52,23 @@ type CreateOptions struct {
 
 // NewCreate is a low-level function that returns a request for CreateRecord. All clients may access the node.
 func NewCreate(path string, data []byte, mode Mode) jute.CreateRequest {
-	return createRequest(path, data, CreateOptions{Mode: mode})
+	return createRequest(path, data, CreateOptions{Mode: mode, ACL: messages.WorldACL(messages.PermAll)})
+}
+
+// defaultACL is shared, so that its address distinguishes it from an open ACL that the caller has chosen.
+var defaultACL = messages.WorldACL(messages.PermAll)
+
+// withDefaults applies Options.InheritACL to the result of createRequest.
+func (c *Client) withDefaults(r jute.CreateRequest) jute.CreateRequest {
+	if c.opts.InheritACL && len(r.ACL) == 1 && &r.ACL[0] == &defaultACL[0] {
+		r.ACL = messages.InheritedACL()
+	}
+	return r
 }
 
 func createRequest(path string, data []byte, o CreateOptions) jute.CreateRequest {
 	if o.ACL == nil {
-		o.ACL = messages.WorldACL(messages.PermAll)
+		o.ACL = defaultACL
 	}
 	return jute.CreateRequest{Path: path, Data: data, ACL: o.ACL, Flags: int32(o.Mode), TTL: o.TTL.Milliseconds()}
 }
@@ -80,7 +91,7 @@ func (c *Client) CreateStat(ctx context.Context, path string, data []byte, o Cre
 
 func (c *Client) create(ctx context.Context, op messages.OpCode, path string, data []byte, o CreateOptions) (string, Stat, error) {
 	var r jute.CreateReply
-	rec := CreateRecord(op, createRequest(c.createPath(path, o.Mode), data, o))
+	rec := CreateRecord(op, c.withDefaults(createRequest(c.createPath(path, o.Mode), data, o)))
 	create := func() error {
 		return c.do(ctx, &Call{Op: op}, path, rec, func(d *jute.Decoder) { r = jute.DecodeCreateReply(d, op) })
 	}

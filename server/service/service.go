@@ -105,7 +105,7 @@ func (r *runner) reportWaiting(env *custom.Env) {
 //
 // The client is the super user, which no ACL restricts. If opts.Auth is set, it has only those identities instead. Its requests pass all
 // stages, including the calling one, with the client address "stage:<id>". A stage at a hook point must therefore not wait for the client
-// in New, or while it holds items.
+// in New, or while it holds items. A node that it creates without an ACL gets the ACL of its parent.
 //
 // Options that select a server or an existing session, or that secure a socket, must not be set.
 //
@@ -120,6 +120,7 @@ func Dial(env *custom.Env, opts client.Options) (*client.Conn, error) {
 		return nil, err
 	}
 	opts.Servers, opts.Wait = []string{"in-process"}, true
+	opts.InheritACL = true
 	opts.Dial = func(ctx context.Context, _ string) (net.Conn, error) {
 		stream, err := dial(ctx)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"maps"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -242,6 +243,36 @@ func TestIdentitiesAndOtherStages(t *testing.T) {
 	}
 	if _, err := service.Dial(i.env, client.Options{Servers: []string{"other"}}); err == nil {
 		t.Error("Dial has accepted a server address")
+	}
+}
+
+func TestNodeWithoutACLIsAsClosedAsItsParent(t *testing.T) {
+	t.Parallel()
+	_, next := start(t, servertest.Options{}, nil)
+	i := next()
+	ctx := servertest.Context(t)
+	closed := messages.WorldACL(messages.PermRead)
+	open := messages.WorldACL(messages.PermAll)
+	_, err := i.conn.CreateWith(ctx, "/p", nil, client.CreateOptions{ACL: closed})
+	must(t, err)
+	_, err = i.conn.CreateWith(ctx, "/p/parent/child", nil, client.CreateOptions{Parents: true})
+	must(t, err)
+	_, err = i.conn.Multi(ctx, client.CreateOp("/p/multi", nil, client.CreateOptions{}),
+		client.CreateOp("/p/explicit", nil, client.CreateOptions{ACL: open}))
+	must(t, err)
+	done := make(chan error, 1)
+	i.env.Create("/p/env", nil, 0, nil)
+	i.env.Create("/p/env/pipelined", nil, 0, func(a custom.Answer) []custom.Item {
+		done <- a.Err
+		return nil
+	})
+	must(t, servertest.Receive(t, "the result of Env.Create", done))
+	for path, want := range map[string][]client.ACL{
+		"/p/parent": closed, "/p/parent/child": closed, "/p/multi": closed, "/p/env": closed, "/p/env/pipelined": closed, "/p/explicit": open,
+	} {
+		if got, _, err := i.conn.ACL(ctx, path); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, %v; want %v", path, got, err, want)
+		}
 	}
 }
 

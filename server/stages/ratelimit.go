@@ -37,9 +37,9 @@ func RateLimit() custom.Spec {
 			{Name: "wait", Kind: custom.KeyMillis, PerMember: true, Default: "1000", Max: 5000,
 				Help: "How long a request may be delayed before it is rejected."},
 			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Whether to limit only writes."},
-			{Name: "node", Kind: custom.KeyPath, Default: "",
+			{Name: "node", Kind: custom.KeyPath, Default: "", Protect: custom.ProtectNode,
 				Help: "A znode with lines of name=rate or name=rate,burst. The name * matches all other tenants. Changes apply within a second. " +
-					"Invalid lines keep the previous limits. Restrict the znode's ACL."},
+					"Invalid lines keep the previous limits. With stored users, only admins may change an open znode."},
 		},
 		Filter: rateLimitFilter,
 		New:    func(env *custom.Env) (custom.Stage, error) { return newRateLimit(env) },

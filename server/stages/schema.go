@@ -29,8 +29,8 @@ func Schema() custom.Spec {
 		ID: "schema", Place: custom.BeforeProposal, Policy: custom.Refuse, Limit: 30 * time.Second,
 		Help: "Rejects values that do not match the JSON Schemas stored for their paths.",
 		Keys: []custom.Key{
-			{Name: "node", Kind: custom.KeyPath, Default: "/json-schemas",
-				Help: "Path of the znode whose children hold the schemas. The ACLs of these znodes decide which clients may change the schemas."},
+			{Name: "node", Kind: custom.KeyPath, Default: "/json-schemas", Protect: custom.ProtectSubtree,
+				Help: "Path of the znode whose children hold the schemas. With stored users, only admins may change open ones."},
 			{Name: "root", Kind: custom.KeyPath, Default: "/",
 				Help: "Root of the subtree that schemas can apply to. Writes elsewhere bypass the stage, even while it has failed."},
 			{Name: "steps", Kind: custom.KeyWhole, Default: "200000", Min: 100_000, Max: 10_000_000,
