@@ -34,6 +34,8 @@ type ImportOptions struct {
 	RefusePartial bool
 	// AllowPartialAt exempts data that ends at this zxid from RefusePartial; nil exempts nothing.
 	AllowPartialAt *messages.Zxid
+	// RefuseAboveQuota makes an import fail with ErrAboveQuota if a subtree exceeds its hard quota.
+	RefuseAboveQuota bool
 	// Prepared is the result of PrepareImport, which saves reading the files again; may be nil.
 	Prepared *Import
 }

@@ -30,9 +30,9 @@ func (p *Import) Partial() error {
 // Refusal returns the reason why a server with these options does not start from the data, or nil if it does.
 func (p *Import) Refusal(o ImportOptions) error {
 	if !o.RefusePartial || o.AllowPartialAt != nil && *o.AllowPartialAt == p.Last {
-		return nil
+		return p.AboveQuota(o)
 	}
-	return p.Partial()
+	return errors.Join(p.Partial(), p.AboveQuota(o))
 }
 
 // refuseEmptyStart refuses a first start without data if there is evidence that ZooKeeper's data is in another directory, or if

@@ -30,6 +30,7 @@ func importOptions(c *config.Config) persistence.ImportOptions {
 		Member: c.Ensemble.Distributed(), Follows: len(c.Follow.Servers) > 0, Emulate353TTL: c.Nodes.Emulate353TTL,
 		IgnoreDigests: !c.Data.DigestEnabled, RefusePartial: true,
 	}
+	o.RefuseAboveQuota = !c.IsSet("enforceQuota") && !o.Follows // the takeover checks the data of a server that follows
 	if n, err := strconv.ParseUint(c.Data.AllowPartialAt, 0, 64); err == nil {
 		zxid := messages.Zxid(n)
 		o.AllowPartialAt = &zxid

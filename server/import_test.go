@@ -47,3 +47,45 @@ func TestServeRefusesPartialImport(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheFirstStartRefusesDataAboveAQuota(t *testing.T) {
+	t.Parallel()
+	const quota = messages.QuotaPath + "/app"
+	left := tree.New()
+	for i, node := range []*messages.CreateTxn{
+		{Path: "/app", Data: []byte("value"), ParentCreates: 2},
+		{Path: quota, ParentCreates: 1},
+		{Path: quota + "/" + messages.QuotaLimitNode, Data: []byte("byteHardLimit=4"), ParentCreates: 1},
+		{Path: quota + "/" + messages.QuotaStatNode, ParentCreates: 2},
+	} {
+		if err := left.Apply(&messages.TxnHeader{Zxid: messages.Zxid(i + 1)}, node, &tree.Result{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, choice := range []string{"enforceQuota=true", "enforceQuota=false"} {
+		j := newJoiners(t, 1)[0]
+		var snapshot bytes.Buffer
+		err := errors.Join(zookeeper.WriteSnapshot(&snapshot, left, zookeeper.WriteOptions{}), disk.MkdirDurable(j.FS, j.DataDir()+"/version-2"),
+			disk.WriteFileAtomic(j.FS, j.DataDir()+"/version-2/snapshot.4", snapshot.Bytes()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		j.Set("import.allowPartialAt=0x4")
+		for range 2 {
+			err := j.launch(servertest.Context(t), j.options())
+			for _, want := range []string{"/app has 5 bytes", "enforceQuota=true", "enforceQuota=false"} {
+				if !errors.Is(err, persistence.ErrAboveQuota) || !strings.Contains(err.Error(), want) {
+					t.Fatalf("got %v, want a refusal with %q", err, want)
+				}
+			}
+		}
+		j.Set(choice)
+		j.mustStart()
+		j.Stop()
+		j.Set("enforceQuota=")
+		j.mustStart()
+		if _, err := j.Connect().Set(servertest.Context(t), "/app", []byte("longer"), -1); !errors.Is(err, messages.ErrQuotaExceeded) {
+			t.Errorf("after an import with %s, a write without the key: %v", choice, err)
+		}
+	}
+}

@@ -56,7 +56,7 @@ func (cp *completer) complete(r *messages.Request, outcome *messages.Completion)
 		cp.replies.closeAfter(c, messages.EndMoved) // no reply: the client is being served elsewhere
 	case r.Op == messages.OpCreateSession:
 		// The connection is already being closed.
-	case r.Op == messages.OpMulti && outcome.Rejection != nil:
+	case r.Op == messages.OpMulti && (outcome.Rejection != nil || outcome.Err == messages.ErrQuotaExceeded):
 		cp.replies.refuseMulti(c, r, outcome)
 	case r.Op == messages.OpMulti && outcome.Results != nil: // an operation has failed as it would in ZooKeeper
 		cp.metrics.Errors.Count(cmp.Or(outcome.Results...))

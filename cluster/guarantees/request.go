@@ -99,9 +99,12 @@ func (r *request) result() (model.Result, error) {
 	d := jute.NewDecoder(r.reply)
 	result := model.Decode(r.op, r.header.Err, &d, r.keeper)
 	if r.op == messages.OpMulti && r.header.Err != messages.ErrOK && !r.conn.givesReasons && len(r.reply) > 0 {
-		hasCode := func(part jute.MultiResult) bool { return part.Err == r.header.Err }
-		if parts := jute.DecodeMultiResults(&d); len(parts) > 0 && !slices.ContainsFunc(parts, hasCode) {
+		results := model.Decode(r.op, messages.ErrOK, &d, r.keeper)
+		if len(results.Parts) > 0 && results.Failure() != r.header.Err {
 			return result, fmt.Errorf("none of the results after %v has that code", result)
+		}
+		if r.header.Err == messages.ErrQuotaExceeded { // the model has ZooKeeper's form, without the code in the header
+			result = results
 		}
 	}
 	if rest := d.Rest(); d.Err() == nil && len(rest) > 0 && (!r.conn.givesReasons || jute.DecodeRejection(rest) == nil) {

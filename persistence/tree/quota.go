@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,7 +14,7 @@ import (
 // zookeeper_stats beside it, whose data the tree keeps up to date: how many nodes and bytes the subtree has.
 
 // Quota is a limit that holds for a path, and what is used of it. A limit of -1 (any negative one) is none. Count and
-// Bytes only cause a warning, CountHard and BytesHard are enforced if the server is told to.
+// Bytes only cause a warning, CountHard and BytesHard are enforced unless enforceQuota is false.
 type Quota struct {
 	Root                 string // the path that has the limit
 	Count, Bytes         int64
@@ -75,6 +76,22 @@ func (t *Tree) Quotas() (all []Quota) {
 		}
 	}
 	return all
+}
+
+// ExceededQuotas returns the quotas whose subtrees are above a hard limit, sorted by their paths. No quota applies in /zookeeper.
+func (t *Tree) ExceededQuotas() []Quota {
+	return slices.DeleteFunc(t.Quotas(), func(q Quota) bool { return q.Excess() == "" || messages.HasPathPrefix(q.Root, messages.SystemPath) })
+}
+
+// Excess describes the usage that is above a hard limit. It returns "" if there is none.
+func (q Quota) Excess() string {
+	switch {
+	case q.CountHard >= 0 && q.UsedCount > q.CountHard:
+		return fmt.Sprintf("%s and a limit of %d", messages.Plural(q.UsedCount, "node"), q.CountHard)
+	case q.BytesHard >= 0 && q.UsedBytes > q.BytesHard:
+		return fmt.Sprintf("%s and a limit of %d", messages.Plural(q.UsedBytes, "byte"), q.BytesHard)
+	}
+	return ""
 }
 
 func (t *Tree) quotaCreated(path, parentPath, name string, bytes int64) {

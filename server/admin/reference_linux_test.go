@@ -34,7 +34,7 @@ func TestReference(t *testing.T) {
 	var standalone, ensemble *server.Embedded
 	servers := admin.Capture(t, func() {
 		standalone = embed(t, server.EmbedOptions{Keys: map[string]string{
-			"backup.dir": t.TempDir(), "enforceQuota": "true", "keeper.compatible": "true",
+			"backup.dir": t.TempDir(), "keeper.compatible": "true",
 			"maxClientMemory": "67108864", "stages": "admission,feed,ratelimit,schema,webhook",
 			"stage.admission.url": receiver.URL, "stage.admission.path": "/unused", "stage.admission.secret": secret,
 			"stage.webhook.url": receiver.URL, "stage.webhook.secret": secret,

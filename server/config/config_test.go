@@ -169,7 +169,7 @@ clientPort=0
 4lw.commands.whitelist=*
 extendedTypesEnabled=true
 znode.container.checkIntervalMs=500
-enforceQuota=true
+enforceQuota=false
 maxClientCnxns=0
 zookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=
 `, nil, nil, nil)
@@ -177,7 +177,7 @@ zookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51m
 		t.Fatalf("warnings %v, error %v", warnings, err)
 	}
 	if c.Session.MinTimeout != time.Second || c.Session.MaxTimeout != 10*time.Second ||
-		c.Nodes.ContainerInterval != 500*time.Millisecond || !c.Nodes.EnforceQuota || c.Client.MaxPerIP != 0 ||
+		c.Nodes.ContainerInterval != 500*time.Millisecond || c.Nodes.EnforceQuota || c.Client.MaxPerIP != 0 ||
 		!c.Admin.FourLetterAllowed("wchp") || c.Access.SuperDigest != "super:lK75jTNcA+U9vtVEw5vB51mj/w4=" ||
 		c.ClientListen() != ":0" {
 		t.Errorf("profile not taken over: %+v", c)

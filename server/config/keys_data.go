@@ -85,7 +85,7 @@ var nodesGroup = &keyGroup{
 		keyMeasure("znode.container.maxNeverUsedIntervalMs", "0", unitMillis, 0,
 			func(c *Config) any { return &c.Nodes.ContainerNeverUsedMax },
 			"Time in milliseconds after which a container node that has never had a child is deleted. 0 keeps such containers."),
-		keyBool("enforceQuota", "false", func(c *Config) any { return &c.Nodes.EnforceQuota },
-			"Rejects writes that would exceed a hard quota limit. Exceeding a soft limit is only logged."),
+		keyBool("enforceQuota", "true", func(c *Config) any { return &c.Nodes.EnforceQuota },
+			"Rejects writes that would exceed a hard quota. If unset, imports and takeovers refuse data above one."),
 	},
 }

@@ -1,7 +1,9 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -308,6 +310,43 @@ func TestTakeOverAfterARestart(t *testing.T) {
 	e.AwaitServing()
 	if _, err := e.Members[2].Connect().Set(ctx, "/a", nil, 0); err != nil {
 		t.Error(err)
+	}
+}
+
+// The report for troupe takeover names an exceeded quota while enforceQuota is unset. No start of a member is refused for it.
+func TestFollowersReportDataAboveAQuota(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	for _, voters := range []int{1, 3} {
+		p := startPredecessor(t)
+		if _, err := p.Connect().Create(servertest.Context(t), "/app", make([]byte, 101), client.Persistent); err != nil {
+			t.Fatal(err)
+		}
+		e := startFollowers(t, p, voters)
+		setHardQuota(t, e.Members[0].Connect(), nil)
+		awaitReports := func(want int) {
+			servertest.Await(t, fmt.Sprint(want, " members report the quota"), func() error {
+				if body := e.Members[0].HTTP(http.MethodGet, "/takeover", "").Body; strings.Count(body, "/app has 101 bytes") != want {
+					return errors.New(body)
+				}
+				return nil
+			})
+		}
+		awaitReports(voters)
+		zxid := p.end(t, e.Members...)
+		for _, m := range e.Members {
+			servertest.Eventually(t, "the member has logged the last transaction", func() bool { return durable(t, m).LastZxid() == zxid })
+			m.Stop()
+			m.Start()
+		}
+		awaitReports(voters)
+		e.Members[0].Stop()
+		e.Members[0].Set("enforceQuota=false")
+		e.Members[0].Start()
+		awaitReports(voters - 1)
+		takeOver(t, 1, zxid, e.Members...)
+		e.AwaitServing()
+		awaitReports(0)
 	}
 }
 

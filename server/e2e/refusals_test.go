@@ -22,7 +22,7 @@ type refusalScope int
 const (
 	wholeMulti      refusalScope = iota
 	discardedMulti               // the server has not read its operations
-	oneOperation                 // at a limit that ZooKeeper does not have
+	oneOperation                 // at a limit or a quota
 	ordinaryFailure              // of one operation, as in ZooKeeper
 )
 
@@ -70,8 +70,10 @@ func refusalCases() []refusalCase {
 		{name: "stage before prep", code: messages.ErrNoAuth, reason: true, stages: rejecting(custom.BeforePrep, messages.ErrNoAuth)},
 		{name: "stage after prep", code: bad, reason: true, voters: 2, stages: rejecting(custom.BeforeProposal, bad)},
 		{name: "oversized", scope: discardedMulti, code: bad, keys: []string{"jute.maxbuffer=1000", "oversizedRequests=error"}, size: 2000},
-		{name: "quota", scope: ordinaryFailure, code: messages.ErrQuotaExceeded, legacy: bad,
-			keys: []string{"enforceQuota=true"}, size: 1000, prepare: setHardQuota},
+		{name: "quota", scope: oneOperation, code: messages.ErrQuotaExceeded, legacy: bad, size: 1000, prepare: setHardQuota},
+		{name: "quota on a follower", scope: oneOperation, code: messages.ErrQuotaExceeded, legacy: bad, voters: 2,
+			size: 1000, prepare: setHardQuota},
+		{name: "node error", scope: ordinaryFailure, code: messages.ErrNoAuth, prepare: closeParent},
 	}
 }
 
@@ -99,6 +101,12 @@ func setHardQuota(t *testing.T, c *client.Client, _ *smallFS) {
 		if _, err := c.CreateWith(servertest.Context(t), path, []byte(node[1]), client.CreateOptions{Parents: true}); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func closeParent(t *testing.T, c *client.Client, _ *smallFS) {
+	if _, err := c.SetACL(servertest.Context(t), "/app", messages.WorldACL(messages.PermRead), client.AnyVersion); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
@@ -47,7 +46,6 @@ type Security struct {
 	secrets map[string]string // see config.Posture.Secrets
 	shared  map[string]string // see config.Config.SharedSettings; nil if the server runs an earlier release
 	revokes bool              // a truststore has a CRL
-	lacks   []string          // see missingProtections
 }
 
 // rootShouldBeClosed reports whether / is open although the configuration requests a closed one.
@@ -60,7 +58,6 @@ type securityResponse struct {
 	Secrets  map[string]string `json:"secrets"`
 	Shared   map[string]string `json:"shared"`
 	Revokes  bool              `json:"revokes"`
-	Lacks    []string          `json:"lacks"`
 }
 
 // readSecurity returns this server's posture. It blocks while a disk hangs.
@@ -77,7 +74,6 @@ func (c *Collector) readSecurity() *Security {
 	ensemble, _ := c.env.Ensemble()
 	if view := c.env.View(); view != nil && !ensemble.FollowsZooKeeper() { // until the takeover, the root is ZooKeeper's
 		view.Tree.Read(func(t *tree.Tree) { s.RootOpen = protection.OpenRoot(t) })
-		s.lacks = c.missingProtections(view.Tree)
 	}
 	if p.LoginError != nil {
 		s.FailedReloads = append(s.FailedReloads, "the JAAS file: "+config.HideSecrets(p.LoginError.Error()))
@@ -92,20 +88,6 @@ func (c *Collector) readSecurity() *Security {
 	return s
 }
 
-// missingProtections describes where the defaults protect users less from each other than the settings of troupe init.
-func (c *Collector) missingProtections(shared *tree.Shared) (texts []string) {
-	if len(c.env.Config.Access.RequiredSchemes()) > 0 && c.env.Config.Session.Passwords == "auto" && c.env.Store.FromZooKeeper() {
-		texts = append(texts, "users can take over each other's sessions, because the data came from ZooKeeper: set session.passwords=random")
-	}
-	shared.Read(func(t *tree.Tree) {
-		if owned, _ := protection.Subtrees(t); len(owned) > 0 && protection.Open(t, messages.QuotaPath) {
-			texts = append(texts, "users can change each other's quotas: close /zookeeper/quota with troupe cli setAcl, as sasl.rootUsers "+
-				"does for a new database")
-		}
-	})
-	return texts
-}
-
 // warnOpen logs what is open to the network.
 func (c *Collector) warnOpen() {
 	if open := c.env.Config.Posture().Open; len(open) > 0 {
@@ -117,7 +99,7 @@ func (c *Collector) warnOpen() {
 func (c *Collector) serveSecurity(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var response securityResponse
 	if s := c.posture.start(c.readSecurity)(); s != nil && r.FromMember(ctx) {
-		response = securityResponse{s, s.secrets, c.shared, s.revokes, s.lacks}
+		response = securityResponse{s, s.secrets, c.shared, s.revokes}
 	}
 	return json.NewEncoder(answer).Encode(response)
 }
@@ -141,7 +123,6 @@ func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 			}
 			if err == nil && r.Security != nil {
 				r.Security.secrets, r.Security.shared, r.Security.revokes = r.Secrets, r.Shared, r.Revokes
-				r.Security.lacks = r.Lacks
 				answer.Facts.Security = r.Security
 			}
 		})
@@ -175,10 +156,6 @@ func (a *assessment) security() {
 			a.find(crlIgnored, Note, m.ID, "%s accepts revoked certificates, because it runs release 0.2 or earlier, "+
 				"which ignores the CRLs in truststores: upgrade it", m.name())
 		}
-	}
-	lacks, _ := groupBy(known, func(m *Member) string { return strings.Join(m.Facts.Security.lacks, "; ") })
-	for _, text := range lacks {
-		a.find("protection_off", Note, 0, "%s", text)
 	}
 	a.compareSecurity(compared)
 	a.compareSettings(compared)

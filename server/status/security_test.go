@@ -40,7 +40,6 @@ func TestSecurityFindings(t *testing.T) {
 		{[]*Security{{FailedReloads: []string{"the JAAS file"}}}, reloadFailed, Degraded},
 		{[]*Security{{revokes: true, shared: map[string]string{}}, {}}, crlIgnored, OK},
 		{[]*Security{{revokes: true, shared: map[string]string{}}, {shared: map[string]string{}}}, "", OK},
-		{[]*Security{{lacks: []string{"quotas"}}, {}, {lacks: []string{"quotas"}}}, "protection_off", OK},
 		{[]*Security{{NotInUse: []string{"key.pem"}}}, fileNotInUse, OK},
 		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "admin"}}}, rootOpen, OK},
 		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "unset"}}}, "", OK},

@@ -32,7 +32,9 @@ func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)
 			http.Error(w, standaloneText, http.StatusConflict)
 			return
 		}
-		write(w, http.StatusOK, s.Report(r.Context()))
+		report := s.Report(r.Context())
+		s.addStoredQuotas(r.Context(), report)
+		write(w, http.StatusOK, report)
 	}
 }
 

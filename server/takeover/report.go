@@ -66,6 +66,8 @@ type State struct {
 	Following *Following        `json:"following"`
 	// Ended is ZooKeeper's last zxid as recorded by a takeover, or 0 if none is recorded.
 	Ended Zxid `json:"ended"`
+	// AboveQuota describes a subtree that exceeds its hard quota, while the member follows ZooKeeper and enforceQuota is unset.
+	AboveQuota string `json:"above_quota,omitempty"`
 
 	// These settings must match ZooKeeper's.
 	TickMs       int64 `json:"tick_ms"`

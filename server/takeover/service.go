@@ -27,15 +27,18 @@ import (
 
 // Names of the calls between members.
 const (
-	callState = "takeover.state"
-	callEnded = "takeover.ended"
-	callOrder = "takeover.order"
+	callState       = "takeover.state"
+	callStoredState = "takeover.stored-state"
+	callEnded       = "takeover.ended"
+	callOrder       = "takeover.order"
 )
 
 const (
 	// stateTimeout is how long members may take to report their state. It is short because clients are blocked while the takeover command
 	// polls.
 	stateTimeout = time.Second
+	// storedStateTimeout replaces stateTimeout if members may have to load their data from disk.
+	storedStateTimeout = 15 * time.Second
 	// orderTimeout is how long a member may take to stop following, which includes writing a marker to its disk.
 	orderTimeout = 5 * time.Second
 	// watchInterval is how often a member that follows ZooKeeper checks whether the others still do.
@@ -59,6 +62,9 @@ type Options struct {
 	// Write performs a write as a client of this server, to verify that the ensemble is serving.
 	Write   func(ctx context.Context) error
 	Session config.Session
+	// AboveQuota describes a subtree that exceeds its hard quota, or returns "". It is nil if enforceQuota is set. A server that is not
+	// serving reads its disk only if the argument, its last zxid, is not 0.
+	AboveQuota func(stored messages.Zxid) string
 	// SyncLimit is the ensemble's syncLimit, in ticks.
 	SyncLimit int
 	Log       zerolog.Logger
@@ -86,6 +92,9 @@ func OptionsOf(env *command.Environment) (Options, bool) {
 			return errors.Join(c.Sync(ctx, "/"), c.Close())
 		},
 		Session: env.Config.Session, SyncLimit: env.Config.Ensemble.SyncLimit, Log: env.Runtime.Log,
+	}
+	if !env.Config.IsSet("enforceQuota") {
+		o.AboveQuota = (&quotaCheck{env: env}).aboveQuota
 	}
 	if len(env.Config.Follow.Servers) > 0 {
 		o.TakeOver = env.TakeOver
@@ -116,7 +125,10 @@ func Start(o Options) *Service {
 		s.o.Runtime = engine.NewRuntime(world)
 	}
 	o.Members.Handle(callState, func(_ context.Context, _ *members.Request, answer io.Writer) error {
-		return json.NewEncoder(answer).Encode(s.state())
+		return json.NewEncoder(answer).Encode(s.state(false))
+	})
+	o.Members.Handle(callStoredState, func(_ context.Context, _ *members.Request, answer io.Writer) error {
+		return json.NewEncoder(answer).Encode(s.state(true))
 	})
 	jsoncall.Handle(o.Members, callEnded, func(_ context.Context, at Zxid) (bool, error) {
 		return true, s.noteEnd(messages.Zxid(at))
@@ -149,8 +161,8 @@ type order struct {
 	Zxid Zxid              `json:"zxid"`
 }
 
-// state returns this server's own state.
-func (s *Service) state() State {
+// state returns this server's own state. If readDisk is true, it checks the quotas even while the server is not serving.
+func (s *Service) state(readDisk bool) State {
 	now := s.o.Status()
 	a := State{
 		ID: now.ID, Client: s.o.Client(), State: wording.State(now.State), Epoch: now.Epoch,
@@ -160,6 +172,13 @@ func (s *Service) state() State {
 	}
 	if now.Phase == zab.PhaseBroadcast && (a.Following == nil || a.TakenOver()) {
 		a.Leader = now.Leader
+	}
+	if s.o.AboveQuota != nil && a.Following != nil && !a.TakenOver() {
+		var stored messages.Zxid
+		if readDisk {
+			stored = now.Following.Zxid
+		}
+		a.AboveQuota = s.o.AboveQuota(stored)
 	}
 	return a
 }

@@ -90,7 +90,7 @@ func (r *reader) reply(as string) object {
 	header := r.record("header")
 	o := object{"header": header}
 	switch {
-	case header["err"] != int64(0):
+	case header["err"] != int64(0) && (as != "reply:multi" || len(r.rest) == 0): // a refused multi may have results too
 	case as == "reply:multi", as == "reply:multiRead":
 		o["results"] = r.results()
 	case shapes[as] != "":

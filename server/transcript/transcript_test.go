@@ -17,7 +17,7 @@ var standalone = []string{"standalone", "4lw", "admin", "tick500", "ttl", "fastc
 func profile(keys map[string]string) map[string]string {
 	for key, value := range map[string]string{
 		"tickTime": "500", "minSessionTimeout": "", "maxSessionTimeout": "",
-		"extendedTypesEnabled": "true", "reconfigEnabled": "true", "znode.container.checkIntervalMs": "500", "enforceQuota": "true",
+		"extendedTypesEnabled": "true", "reconfigEnabled": "true", "znode.container.checkIntervalMs": "500",
 		"DigestAuthenticationProvider.superDigest": "super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
 	} {
 		keys[key] = value
@@ -52,6 +52,9 @@ func playAll(t *testing.T, player *Player, features []string) {
 		if s.Name == "reattach" && len(player.Servers) > 1 {
 			expectStoredTimeout(s)
 		}
+		if s.Name == "quota-hard-count" {
+			expectQuotaInHeader(s)
+		}
 		t.Run(s.Topic+"/"+s.Name, func(t *testing.T) {
 			t.Parallel()
 			if err := player.Play(context.Background(), s); err != nil {
@@ -67,6 +70,17 @@ func expectStoredTimeout(s *Scenario) {
 	for i := range s.Events {
 		if e := &s.Events[i]; e.As == "connect" {
 			e.Hex = strings.Replace(e.Hex, "000000250000000000001f40", "000000250000000000001770", 1)
+		}
+	}
+}
+
+// expectQuotaInHeader applies a documented difference to a recording: a multi that a quota refuses has QuotaExceeded in its header, where
+// ZooKeeper has it only in the results.
+func expectQuotaInHeader(s *Scenario) {
+	const codeAt, quotaExceeded = 2 * 16, "ffffff83" // the code follows the length, the xid and the zxid
+	for i := range s.Events {
+		if e := &s.Events[i]; e.As == "reply:multi" && strings.Contains(e.Hex, quotaExceeded) {
+			e.Hex = e.Hex[:codeAt] + quotaExceeded + e.Hex[codeAt+len(quotaExceeded):]
 		}
 	}
 }

@@ -14,7 +14,7 @@ var AtLimit = messages.Rejection{Stage: "prep (limit)", Reason: "an operation ex
 // RefuseMulti returns the header's code and the body of the reply to a refused multi. The request's record may be incomplete. results has
 // a code for each operation, and is nil if the multi was refused as a whole.
 //
-// A refusal is any failure except those that ZooKeeper reports for one operation, such as NodeExists or QuotaExceeded. No form suits every
+// A refusal is any failure except the node errors that ZooKeeper reports for one operation, such as NodeExists. No form suits every
 // library, so a client gets both the code and the results unless its connection shows that it needs another form:
 //
 //   - Kazoo raises only the header's code. Its context manager and its recipes discard the results.

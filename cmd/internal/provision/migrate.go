@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -69,6 +70,7 @@ func (c *hostConfig) finishMigration(s *settings) {
 	}
 	c.setJoin(s)
 	c.set("join.address", s.memberAddress(c.host))
+	c.set("enforceQuota", cmp.Or(c.get("enforceQuota"), "true")) // as in the template, now that the takeover has checked the data
 	if !s.PlaintextClients {
 		c.set("clientPort", "")
 		c.set("clientPortAddress", "")

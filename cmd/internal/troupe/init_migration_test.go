@@ -30,11 +30,15 @@ func TestFinishedMigrationHasTheUsualSettings(t *testing.T) {
 			c.Access.RequiredSchemes() != nil {
 			t.Errorf("%v: wrong settings for following ZooKeeper:\n%s", flags, c.Text)
 		}
+		if load(dir).IsSet("enforceQuota") {
+			t.Errorf("%v: enforceQuota is set, so the takeover would not check the quotas", flags)
+		}
 		provisionIn(t, dir, "init d --add --out DIR", 1, "during a migration")
 		runCert(t, dir, "init --finish-migration "+flags[1])
 		c, usual := load(dir), load(usualDir)
 		if !maps.Equal(c.SharedSettings(), usual.SharedSettings()) || c.ClientListen() != usual.ClientListen() || !c.Pending() ||
-			len(c.Access.RequiredSchemes()) != len(usual.Access.RequiredSchemes()) || c.Join.Address != usual.Join.Address {
+			len(c.Access.RequiredSchemes()) != len(usual.Access.RequiredSchemes()) || c.Join.Address != usual.Join.Address ||
+			!c.IsSet("enforceQuota") {
 			t.Errorf("%v: got\n%s\nwant the settings of\n%s", flags, c.Text, usual.Text)
 		}
 		provisionIn(t, dir, "init --finish-migration --out DIR", 1, "no migration")

@@ -157,6 +157,25 @@ func TestRestoreReportsQuotas(t *testing.T) {
 	a.succeeds("backup restore --dry-run --path /red "+file, "exceeds the quota of /red;")
 }
 
+func TestUsersCannotChangeQuotasOrTheRulesOfStages(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a := startApplications(t, 3, "enforceQuota=", "sasl.rootUsers=", "stages=schema,ratelimit", "stage.ratelimit.node=/limits")
+	a.succeeds("user add red --password-stdin --subtree /red --max-nodes 1", "")
+	red := a.Follower().Connect(saslLogin("red", "secret"))
+	a.wantCreate(red, "/red/a", messages.ErrQuotaExceeded)
+	for _, path := range []string{"/json-schemas", "/limits"} {
+		a.wantCreate(red, path, messages.ErrNoAuth)
+		a.succeeds("cli create "+path, "")
+	}
+	a.wantCreate(red, "/json-schemas/mine", messages.ErrNoAuth)
+	for _, path := range []string{"/json-schemas", "/limits", messages.QuotaPath + "/red/" + messages.QuotaLimitNode} {
+		if err := red.Delete(servertest.Context(t), path, client.AnyVersion); !errors.Is(err, messages.ErrNoAuth) {
+			t.Errorf("delete %s: %v", path, err)
+		}
+	}
+}
+
 func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
@@ -179,7 +198,7 @@ func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 	a.wantCreate(blue, "/red/a/shared", messages.ErrNoAuth)
 	a.storeOpenACL("/red/a")
 	blue = a.Connect(saslLogin("blue", "secret"))
-	a.succeeds("user add red --subtree /red --max-bytes 1KiB", "enforceQuota=true")
+	a.succeeds("user add red --subtree /red --max-bytes 1KiB", "enforceQuota=false")
 	a.wantCreate(blue, "/red/a/shared", nil)
 	a.succeeds("cli listquota /red", "byteHardLimit=1024")
 	a.awaitStatus("does not enforce them")

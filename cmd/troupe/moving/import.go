@@ -28,7 +28,8 @@ undoes the import. Stop ZooKeeper first, except for a --dry-run. Ctrl-C leaves e
 
 If the files indicate that transactions may be missing, most often because dataLogDir is not set or not mounted, this command and
 "troupe serve" refuse to import them. --allow-partial imports the available data anyway, so that "troupe serve" can start.
-The server's setting import.allowPartialAt does the same without this command.
+The server's setting import.allowPartialAt does the same without this command. Both commands also refuse data above a hard
+quota, unless zoo.cfg sets enforceQuota.
 
 Exit codes: 0 imported, or can be imported; 1 cannot be imported; 2 usage error; 130 Ctrl-C.`
 
@@ -81,6 +82,7 @@ func (i *importRun) run(source string) error {
 	}
 	r := reportOf(p, i.conf, i.file != "", warnings)
 	r.Imported = !i.dryRun
+	r.aboveQuota = p.AboveQuota(store.Import) != nil
 	if err := i.flags.Print(i.cmd, r, func(w io.Writer) { r.write(w, i) }); err != nil {
 		return err
 	}

@@ -41,6 +41,8 @@ type importReport struct {
 	Missing       []string `json:"missing"` // signs that transactions are missing
 	Advice        []string `json:"advice"`  // behavior that will differ, and settings that are needed
 	Seconds       float64  `json:"seconds"`
+
+	aboveQuota bool // the data is refused for that reason
 }
 
 type subject struct {
@@ -89,6 +91,8 @@ func (r *importReport) write(w io.Writer, i *importRun) {
 		result = "was imported"
 	case len(r.Missing) > 0:
 		result = "looks incomplete"
+	case r.aboveQuota:
+		result = "exceeds a hard quota"
 	}
 	fmt.Fprintf(w, "%s %s, up to transaction %s\n", messages.Printable(r.DataDir), result, r.Zxid)
 	row := func(name, format string, args ...any) {
@@ -131,7 +135,7 @@ func (r *importReport) write(w io.Writer, i *importRun) {
 		fmt.Fprintf(w, "\nZooKeeper's files are unchanged. Next, run: %s\n", messages.Printable(i.serve()))
 		return
 	}
-	if len(r.Missing) > 0 {
+	if len(r.Missing) > 0 || r.aboveQuota {
 		fmt.Fprintln(w, "\nNothing was changed.")
 		return
 	}

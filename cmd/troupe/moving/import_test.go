@@ -20,17 +20,17 @@ import (
 )
 
 // writeZooKeeperDir creates the data directory of a standalone ZooKeeper with a container, a TTL node, and an ephemeral node with its
-// session.
-func writeZooKeeperDir(t *testing.T) (dir string) {
+// session. The further transactions follow those.
+func writeZooKeeperDir(t *testing.T, further ...messages.TxnBody) (dir string) {
 	t.Helper()
 	left, result := tree.New(), tree.Result{}
 	const session = 0x100000000000001
-	for i, body := range []messages.TxnBody{
+	for i, body := range append([]messages.TxnBody{
 		&messages.CreateSessionTxn{Timeout: 10000},
 		&messages.CreateTxn{Path: "/box", Owner: messages.ContainerOwner, ParentCreates: 2},
 		&messages.CreateTxn{Path: "/ttl", Owner: messages.TTLOwner(1e9), ParentCreates: 3},
 		&messages.CreateTxn{Path: "/lock", Owner: messages.SessionOwner(session), ParentCreates: 4, Data: []byte("me")},
-	} {
+	}, further...) {
 		h := messages.TxnHeader{Zxid: messages.Zxid(i + 1), Session: session}
 		if err := left.Apply(&h, body, &result); err != nil {
 			t.Fatal(err)
@@ -43,7 +43,7 @@ func writeZooKeeperDir(t *testing.T) (dir string) {
 		err = os.Mkdir(filepath.Join(dir, databaseDir), 0o700)
 	}
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, databaseDir, zookeeper.SnapshotName(4)), b.Bytes(), 0o600)
+		err = os.WriteFile(filepath.Join(dir, databaseDir, zookeeper.SnapshotName(left.LastZxid())), b.Bytes(), 0o600)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -127,6 +127,38 @@ func TestImportRefusesPartialData(t *testing.T) {
 	}
 	if exists(filepath.Join(dir, "troupe")) {
 		t.Error("the refused import has left a directory")
+	}
+}
+
+func TestImportRefusesDataAboveAQuotaUntilTheOperatorChooses(t *testing.T) {
+	for _, c := range []struct {
+		limits, setting string
+		refused         bool
+	}{
+		{"byteHardLimit=1", "", true}, {"countHardLimit=0", "", true},
+		{"byteHardLimit=2;countHardLimit=1", "", false}, {"count=0,bytes=1", "", false},
+		{"byteHardLimit=1", "enforceQuota=true", false}, {"byteHardLimit=1", "enforceQuota=false", false},
+	} {
+		const quota = messages.QuotaPath + "/lock"
+		dir := writeZooKeeperDir(t, &messages.CreateTxn{Path: quota, ParentCreates: 1},
+			&messages.CreateTxn{Path: quota + "/" + messages.QuotaLimitNode, Data: []byte(c.limits), ParentCreates: 1},
+			&messages.CreateTxn{Path: quota + "/" + messages.QuotaStatNode, ParentCreates: 2})
+		file := filepath.Join(dir, "zoo.cfg")
+		if err := os.WriteFile(file, []byte("clientPort=0\ndataDir="+dir+"\n"+c.setting), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, dryRun := range []string{"--dry-run=true", "--dry-run=false"} {
+			out, err := runImport(t, file, "--allow-partial", dryRun)
+			if !c.refused && err != nil {
+				t.Errorf("%+v, %s: %v", c, dryRun, err)
+			}
+			if c.refused && (!errors.Is(err, persistence.ErrAboveQuota) || strings.Contains(out, "can be imported")) {
+				t.Errorf("%+v, %s: %v\n%s", c, dryRun, err, out)
+			}
+		}
+		if exists(filepath.Join(dir, "troupe")) == c.refused {
+			t.Errorf("%+v: the directory does not match the result", c)
+		}
 	}
 }
 

@@ -406,7 +406,7 @@
           text: a subtree has reached its quota
           next: troupe help limits
     - meaning: "*Note.* A member ignores hard quotas."
-      fix: Set `enforceQuota=true` everywhere.
+      fix: Remove `enforceQuota=false`.
       kinds:
         - code: quota_not_enforced
           text: it has a quota setting that needs attention
@@ -526,12 +526,6 @@
       fix: Set its ACL with `troupe cli setAcl`.
       kinds:
         - code: root_open
-          secret: true
-          next: troupe help security
-    - meaning: "*Note.* Users can interfere with each other's sessions or quotas."
-      fix: Set `session.passwords=random`, or close `/zookeeper/quota`.
-      kinds:
-        - code: protection_off
           secret: true
           next: troupe help security
     - meaning: "*Note.* Security settings differ. It is degraded for required logins and `skipACL`."

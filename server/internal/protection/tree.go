@@ -9,11 +9,8 @@ import (
 )
 
 // OpenRoot reports whether the ACL of / gives every client more than the read permission.
-func OpenRoot(t *tree.Tree) bool { return Open(t, messages.RootPath) }
-
-// Open is OpenRoot for any node that every tree has.
-func Open(t *tree.Tree, path string) bool {
-	n, _ := t.LookupString(path)
+func OpenRoot(t *tree.Tree) bool {
+	n, _ := t.LookupString(messages.RootPath)
 	acl := n.ACL()
 	return len(acl) == 0 || slices.ContainsFunc(acl, func(entry messages.ACL) bool {
 		return entry.ID.Scheme == messages.SchemeWorld && entry.Perms&^messages.PermRead != 0

@@ -56,7 +56,7 @@ func (r reporter) findings(rejected *rejections) []feature.Finding {
 	if len(limits) > 0 && !r.env.Config.Nodes.EnforceQuota {
 		return []feature.Finding{{
 			Code: "quota_not_enforced",
-			Text: "hard quotas are set, but this server does not enforce them: set enforceQuota=true on every member",
+			Text: "hard quotas are set, but this server does not enforce them, because it has enforceQuota=false",
 		}}
 	}
 	status, member := r.env.Ensemble()

@@ -193,7 +193,7 @@ func (j *subtreeJob) finish(ctx context.Context) error {
 		}
 	}
 	if len(j.quotas) > 0 && !j.store.env.Config.Nodes.EnforceQuota {
-		j.warnings = append(j.warnings, "the quota has no effect until every member has enforceQuota=true")
+		j.warnings = append(j.warnings, "the quota has no effect while the leader has enforceQuota=false")
 	}
 	for _, path := range j.change.Paths {
 		if err := j.setUp(ctx, path); err != nil {

@@ -92,9 +92,10 @@ def set_quota(server):
 ROWS = [
     Refusal("refusal_full_disk", "-119", {LEGACY: "-8"}, prepare=Server.fill_disk),
     Refusal("refusal_full_tree", "-8", keys={"maxTreeMemory": "16MiB"}, prepare=fill_tree, size=600_000),
-    # ZooKeeper also reports a quota only in the results.
-    Refusal("refusal_quota", "-125", {LEGACY: "-8", (C, RUST, NODE, AIOZK): "unknown"}, keys={"enforceQuota": "true"}, prepare=set_quota,
-            size=1000, in_results=True),
+    # ZooKeeper reports a quota only in the results, where Kazoo's context manager and recipes lose it.
+    Refusal("refusal_quota", "-125", {LEGACY: "-8", (C, RUST, NODE, AIOZK): "unknown"}, prepare=set_quota, size=1000),
+    Refusal("refusal_quota_in_results", "-125", {LEGACY: "-8", (C, RUST, NODE, AIOZK): "unknown"}, keys={"refusedMulti": "results"},
+            prepare=set_quota, size=1000, in_results=True),
     Refusal("refusal_missing_login", "-124", {(*LEGACY, RUST_CLIENT): "-115", (RUST, AIOZK): "unknown"},
             keys={"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}, readable=False),
     Refusal("refusal_throttling", "-127", {LEGACY: "-8", (RUST, AIOZK): "unknown"}, keys=RATELIMIT, attempts=100),

@@ -34,9 +34,6 @@ func TestSecureSetupsHaveTheSameProtections(t *testing.T) {
 			{setting: `sslQuorum=true|quorum.auth.serverRequireSasl=true`},
 			{`secureClientPort=`, "chart", "open_to_network"},
 			{`admin.auth=true`, "chart", "open_to_network"},
-			{`enforceQuota=true`, "chart", "quota_not_enforced"},
-			{`sasl.rootUsers=`, "chart", "protection_off"},
-			{`session.passwords=random`, "init chart", "protection_off"}, // the default, unless ZooKeeper's data is imported
 		} {
 			reported := strings.Contains(p.exempt, setup) && strings.Contains(findings, "`"+p.finding+"`")
 			if !reported && !regexp.MustCompile(`(?m)^ *(`+p.setting+`)`).MatchString(config) {

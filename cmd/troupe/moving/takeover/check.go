@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
@@ -112,9 +113,12 @@ func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) 
 	case followed == nil && !isAlive && !known && zxid != 0 && !l.reached(zxid):
 		l.obstacle("no Troupe server has ZooKeeper's last transaction, %v: start ZooKeeper again and let this command shut it down", zxid)
 	case followed == nil && !isAlive && (known || zxid != 0):
-		l.Stage = Ended
-		if !known {
+		if !known { // an interrupted takeover has passed this check, and clients wait for it
 			at = zxid
+			l.checkQuotas()
+		}
+		if len(l.Obstacles) == 0 {
+			l.Stage = Ended
 		}
 		l.Zxid = at.String()
 	case followed == nil:
@@ -125,6 +129,7 @@ func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) 
 		l.noteClients()
 		m.settings(ctx, l)
 		l.checkTroupe(times, followed)
+		l.checkQuotas()
 		if len(l.Obstacles) == 0 {
 			l.Stage = Ready
 		}
@@ -285,6 +290,22 @@ func (l *Look) checkTroupe(times map[messages.ServerID]int, followed *takeover.F
 		if times[one.ID] == 0 {
 			l.note("server %d %s", one.ID, whyNotInSync(&one, followed))
 		}
+	}
+}
+
+// checkQuotas blocks the takeover if it would start to enforce an exceeded quota without the operator's choice.
+func (l *Look) checkQuotas() {
+	var servers []string
+	var excess string
+	for _, one := range l.Troupe.Members {
+		if one.State != nil && one.State.AboveQuota != "" {
+			servers = append(servers, fmt.Sprint("server ", one.ID))
+			excess = one.State.AboveQuota
+		}
+	}
+	if excess != "" {
+		l.obstacle("%v: %s. On %s, %s; then restart each in turn",
+			persistence.ErrAboveQuota, excess, strings.Join(servers, ", "), persistence.QuotaChoices)
 	}
 }
 

@@ -35,6 +35,17 @@ func TestLook(t *testing.T) {
 		"another ZooKeeper":      {func(w *world) { w.theirs = 0x700000001 }, NotReady, "this is a different ZooKeeper"},
 		"our servers reach none": {func(w *world) { w.lost = true }, NotReady, "the Troupe servers cannot reach ZooKeeper's leader"},
 		"one voter":              {func(w *world) { w.observe = true }, NotReady, "ZooKeeper has only one voter"},
+		"above a quota":          {func(w *world) { w.aboveQuota = "/app has 3 nodes" }, NotReady, "enforceQuota=true"},
+		"above a quota, and stopped by the operator": {func(w *world) {
+			w.kill("zk1", "zk2", "zk3")
+			w.operatorZxid = last
+			w.aboveQuota = "/app has 3 nodes"
+		}, NotReady, "enforceQuota=false"},
+		"above a quota since an interrupted takeover": {func(w *world) {
+			w.kill("zk1", "zk2", "zk3")
+			w.ended = last
+			w.aboveQuota = "/app has 3 nodes"
+		}, Ended, last.String()},
 		"other timeouts": {func(w *world) {
 			w.conf = func(context.Context, string) map[string]int64 { return map[string]int64{"maxSessionTimeout": 90000} }
 		}, Ready, "maxSessionTimeout is 90000 ms in ZooKeeper and 0 ms in Troupe"},

@@ -35,6 +35,7 @@ type world struct {
 	noEffect     map[string]bool     // steps that succeed but have no effect
 	behind       map[messages.ServerID]bool
 	lost         bool // the Troupe servers have lost ZooKeeper's leader
+	aboveQuota   string
 	observe      bool // the other members are observers
 	mute         bool // the leader has stopped sending pings
 	theirs       takeover.Zxid
@@ -128,7 +129,7 @@ func (w *world) report(context.Context) (*takeover.Report, error) {
 		if w.lost || w.now["zk1:2181"] != Answers {
 			f.Phase, f.Leader, f.Quiet, f.Reason = zookeeper.PhaseLooking, "", 0, "no leader"
 		}
-		s := &takeover.State{State: "observer", Following: f, Ended: w.ended, TickMs: 2000, SyncLimit: 5}
+		s := &takeover.State{State: "observer", Following: f, Ended: w.ended, AboveQuota: w.aboveQuota, TickMs: 2000, SyncLimit: 5}
 		if w.taken[id] {
 			f.Phase, s.State, s.Leader = zookeeper.PhaseTakenOver, "follower", 0
 			if len(w.taken) > 1 {

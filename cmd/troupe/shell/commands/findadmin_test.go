@@ -53,25 +53,3 @@ func TestFindAdminMatchesServer(t *testing.T) {
 		}
 	}
 }
-
-// TestHardQuotaWarning checks that setquota warns if a hard limit will not be enforced, and queries an admin server only if one was
-// specified.
-func TestHardQuotaWarning(t *testing.T) {
-	enforced := ""
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"enforceQuota":%q,"error":null}`, enforced)
-	}))
-	defer server.Close()
-	for _, c := range []struct{ admin, enforced, want string }{
-		{server.Listener.Addr().String(), "true", ""},
-		{server.Listener.Addr().String(), "false", "does not enforce"},
-		{"", "true", "enforceQuota=true"},
-	} {
-		enforced = c.enforced
-		warned := ""
-		env := &Env{Admin: c.admin, Warn: func(text string) { warned += text }}
-		if env.warnUnenforced(t.Context()); !strings.Contains(warned, c.want) || (warned == "") != (c.want == "") {
-			t.Errorf("%+v: warned %q", c, warned)
-		}
-	}
-}

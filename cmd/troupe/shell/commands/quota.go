@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -56,29 +54,7 @@ func runSetQuota(ctx context.Context, env *Env, a Arguments) error {
 		return err
 	}
 	env.warnQuota(ctx, path, limits)
-	if a.has("N") || a.has("B") {
-		env.warnUnenforced(ctx)
-	}
 	return env.Done(newLimitsJSON(path, limits))
-}
-
-// warnUnenforced says that a hard limit may be none: servers enforce it only if they are told to. Whether they are, the HTTP commands know.
-func (env *Env) warnUnenforced(ctx context.Context) {
-	const key = "enforceQuota"
-	text := "hard limits are enforced only by servers that have " + key + "=true"
-	ctx, cancel := dns.WithTimeout(ctx, adminProbeTimeout)
-	defer cancel()
-	settings := map[string]any{}
-	server, err := env.findAdmin(ctx, false)
-	if err == nil && server.ask(ctx, http.MethodGet, "system_properties", nil, &settings) == nil {
-		switch settings[key] {
-		case "true":
-			return
-		case "false":
-			text = "[Warning]: this server does not enforce hard limits: it has " + key + "=false"
-		}
-	}
-	env.warn(text)
 }
 
 // givenLimits gives a function that puts the limits of the command line into a quota.

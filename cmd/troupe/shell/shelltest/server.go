@@ -13,7 +13,7 @@ func StartServer(t *testing.T) string {
 	t.Helper()
 	conf, _, err := config.Load("", nil, map[string]string{
 		"clientPort": "0", "clientPortAddress": "127.0.0.1", "dataDir": "data", "admin.enableServer": "false",
-		"enforceQuota": "true", "tickTime": "500",
+		"tickTime": "500",
 	})
 	if err != nil {
 		t.Fatal(err)
