@@ -35,7 +35,9 @@ func (k *kit) restore(list int, paths ...string) {
 	k.Helper()
 	lists := slices.Repeat([][]string{{}}, watchLists)
 	lists[list] = paths
-	q := jute.SetWatches{RelativeZxid: 1, Data: lists[0], Exist: lists[1], Child: lists[2], Persistent: lists[3], PersistentRecursive: lists[4]}
+	q := jute.SetWatches{
+		RelativeZxid: 1, Data: lists[0], Exist: lists[1], Child: lists[2], Persistent: lists[3], PersistentRecursive: lists[4],
+	}
 	r := messages.Request{Conn: 1, Xid: messages.XidSetWatches, Op: messages.OpSetWatches2, Body: q.Append(nil, messages.OpSetWatches2)}
 	if _, err := k.f.Deliver([]messages.Delivery{{Request: r}}, 0); err != nil {
 		k.Fatal(err)
@@ -63,7 +65,8 @@ func (k *kit) events() (events []string) {
 
 // TestEventsNeedReadPermission tries each kind of watch and change, in each order of the login, the restored watch and the change.
 func TestEventsNeedReadPermission(t *testing.T) {
-	set, child := &messages.SetDataTxn{Path: "/a", Version: 1}, &messages.CreateTxn{Path: "/a/b", ACL: amyACL}
+	set := &messages.SetDataTxn{Path: "/a", Version: 1}
+	child := &messages.CreateTxn{Path: "/a/b", ACL: amyACL}
 	for _, w := range []struct {
 		list   int
 		path   string
@@ -100,7 +103,8 @@ func TestRestoredWatchOnMissingNodeFires(t *testing.T) {
 	for _, list := range []int{dataWatches, childWatches} {
 		k := newWatchKit(t)
 		k.restore(list, "/a/gone")
-		if got, want := k.events(), []string{fmt.Sprint(messages.EventNodeDeleted, " /a/gone")}; !slices.Equal(got, want) {
+		want := []string{fmt.Sprint(messages.EventNodeDeleted, " /a/gone")}
+		if got := k.events(); !slices.Equal(got, want) {
 			t.Errorf("list %d: events %q, want %q", list, got, want)
 		}
 	}

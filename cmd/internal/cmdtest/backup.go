@@ -14,7 +14,8 @@ import (
 // subtree, but stored data may have such nodes. troupe must run a command successfully.
 func StoreOpenACL(t *testing.T, path string, troupe func(args ...string)) {
 	t.Helper()
-	saved, edited := filepath.Join(t.TempDir(), "saved"), filepath.Join(t.TempDir(), "edited")
+	saved := filepath.Join(t.TempDir(), "saved")
+	edited := filepath.Join(t.TempDir(), "edited")
 	troupe("backup", "save", saved)
 	nodes, info, err := backup.LoadTree(disk.OSFS{}, saved, nil)
 	if err != nil {

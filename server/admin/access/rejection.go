@@ -122,7 +122,7 @@ func (z *Authorizer) remedy(c *Caller, rule Rule) string {
 	case rule.Data && !z.loggedIn(c):
 		return sentences(grant, "Clients must authenticate with "+strings.Join(z.o.RequiredSchemes, " or ")+
 			", so local users need such a login too")
-	case c.owner || rule.Exempt < Owner && c.rootACL != nil && !z.ownsRoot(c.rootACL, nil):
+	case c.owner || (rule.Exempt < Owner && c.rootACL != nil && !z.ownsRoot(c.rootACL, nil)):
 		return grant
 	}
 	return sentences(grant, "Alternatively, connect to localhost on the server's machine, as root or as the user that runs the server")
