@@ -19,16 +19,8 @@ build_as_user() { export CGO_ENABLED=$caller_cgo GOFLAGS=$caller_goflags; }
 
 # Lines that have changed since this commit are linted.
 export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
-# The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
-export RELEASE=366f783cd1dd72e65a85e3d427c48397c0c37eb1
-# The earlier releases. Their members must also serve one ensemble with those of this commit; see releases.sh.
-export RELEASE_0_5=e3bdb2445755ae2d6e7e52b6d458855aa02b9db5
-export RELEASE_0_4=69b466818ff1f876079914c02975d1fd808cf6b7
-export RELEASE_0_3=381ab17347a5536e0513429c693309699192950a
-export RELEASE_0_2=1280ed43d0f1d5d9fd78cf0875c40deadc4bff39
-export RELEASE_0_1=5323b840ca48db382cca17c330813a0f8e519a45
-# A commit that predates ensemble ids and directory ids. Members must survive a rollback to it.
-export WITHOUT_IDENTITIES=8733bd23247d76af8e88cee9ee2671f87718fe62
+# The last release. Its members must serve one ensemble with those of this commit, and its examples must work with this code.
+export RELEASE=95ea420df2ad8f6ff071455a5f8d64b51e90ef3a
 
 # The packager is a separate Go module, which the pattern ./... does not include.
 export PACKAGER=cmd/troupe/deploy/build/packager

@@ -13,7 +13,6 @@ on:
 
 env:
   REQUIRED_STEPS: ${{ inputs.required-steps }}
-  OLDER_RELEASES: ${{ inputs.required-steps && 'all' || '' }} # a release is tested with all earlier ones
 
 permissions:
   contents: read
@@ -55,7 +54,7 @@ jobs:
       CI_TEST_BINARIES: 0 # they would exceed the size limit of the caches
       # These steps compile or download much that no other step needs. The others use the cache of the step test.
       CACHE: >-
-        ${{ contains(fromJSON('["bucket", "build", "chart", "interop", "lint", "packages", "race", "racetools", "readme", "released", "slow"]'),
+        ${{ contains(fromJSON('["bucket", "build", "chart", "interop", "lint", "packages", "race", "racetools", "readme", "slow"]'),
         matrix.step) && matrix.step || 'test' }}
     container:
       image: golang:1.27-bookworm # the steps install Debian's packages
@@ -63,7 +62,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # lint, released and upgrade compare with earlier commits
+          fetch-depth: 0 # lint, upgrade and other steps compare with earlier commits
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:

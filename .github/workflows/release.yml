@@ -23,7 +23,7 @@ jobs:
       contents: read
     uses: ./.github/workflows/ci.yml
     with:
-      required-steps: compat promise released vuln
+      required-steps: compat examples vuln
 
   # Users compile the client and their custom builds with their own version of Go.
   newest-go:

@@ -52,10 +52,10 @@
 // With only -long, both tests run briefly and check the writes, but not these goals. The suite failover in server/interop checks that
 // locks outlast the same failures.
 //
-// # Earlier releases
+// # The last release
 //
-// TestRollingUpgrade and TestDowngradeAfterKeeperWrites run with the binary of any release, which -released names. The production profile
-// needs 0.2 or later, because 0.1 has no troupe init. TestUpgradePage needs the plain profile.
+// TestRollingUpgrade, TestDowngradeAfterKeeperWrites and TestUpgradePage need the binary of the last release, which -released names.
+// TestUpgradePage needs the plain profile.
 //
 // # The model
 //

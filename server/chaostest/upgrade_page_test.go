@@ -31,7 +31,7 @@ var (
 func TestUpgradePage(t *testing.T) {
 	t.Parallel()
 	if *releasedFlag == "" {
-		t.Skip("needs the binary of an earlier release: pass -released")
+		t.Skip("needs the binary of the last release: pass -released")
 	}
 	ctx := testContext(t, 5*time.Minute)
 	e := pageEnsemble{newEnsemble(t, servertest.Options{Voters: 3}), t.TempDir()}

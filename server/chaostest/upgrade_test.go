@@ -1,10 +1,7 @@
 package chaostest
 
 import (
-	"errors"
 	"flag"
-	"net/http"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-var releasedFlag = flag.String("released", "", "absolute path of the binary of an earlier release, for the upgrade and downgrade tests")
+var releasedFlag = flag.String("released", "", "absolute path of the binary of the last release, for the upgrade and downgrade tests")
 
 // TestRollingUpgrade replaces members of the last release one at a time, rolls them back, and upgrades them again, while clients write.
 // No write may be lost, and the ensemble must get one id and keep it. With the production profile, the release's own troupe init
@@ -32,14 +29,10 @@ func TestRollingUpgrade(t *testing.T) {
 	e.must(err)
 	defer writers.stop()
 
-	lacksSubtrees := profileFlag == servertest.Production && checkSubtree(e.Members[0]).Status == http.StatusNotFound
 	ids := map[messages.EnsembleID]bool{}
 	for _, version := range []*servertest.Program{current, released, current} {
 		for _, m := range e.Members {
 			m.Stop()
-			if version == current && m == e.Members[len(e.Members)-1] && lacksSubtrees {
-				awaitSubtreeCheck(t, e.Members[0], "does not keep subtrees private")
-			}
 			e.must(writers.awaitAll(ctx, time.Now()))
 			m.Program = version
 			e.StartAll()
@@ -53,26 +46,8 @@ func TestRollingUpgrade(t *testing.T) {
 			}
 		}
 	}
-	if lacksSubtrees {
-		awaitSubtreeCheck(t, e.Members[0], `"report"`)
-	}
 	gap := writers.gap()
 	summary, err := writers.check(ctx)
 	e.must(err)
 	say("%s; longest pause %v; ensemble ids %v", summary, gap, ids)
-}
-
-// checkSubtree returns a member's response to a dry run of troupe user add --subtree.
-func checkSubtree(m *servertest.Member) servertest.Response {
-	return m.HTTP(http.MethodPost, "/users/subtrees?dry_run=true", `{"action":"add","name":"app","paths":["/app"]}`)
-}
-
-func awaitSubtreeCheck(t *testing.T, m *servertest.Member, want string) {
-	t.Helper()
-	servertest.Await(t, "the check of a subtree reports "+want, func() error {
-		if r := checkSubtree(m); !strings.Contains(r.Body, want) {
-			return errors.New(r.Body)
-		}
-		return nil
-	})
 }

@@ -39,24 +39,11 @@ func TestOnlyChangesOfFormAreDifferences(t *testing.T) {
 }
 
 func TestExceptionsMatchWholeLinesAndMustBeUsed(t *testing.T) {
-	list := newExceptions("* + * => json $.a[]", "* => exit 1")
-	if !list.excuse("0.3 + probe => json $.a[]") || list.excuse("0.3 - probe => json $.a[]") || list.excuse("0.3 + probe => exit 12") {
+	list := newExceptions("+ * => json $.a[]", "* => exit 1")
+	if !list.excuse("+ probe => json $.a[]") || list.excuse("- probe => json $.a[]") || list.excuse("+ probe => exit 12") {
 		t.Error("the patterns match the wrong lines")
 	}
 	if got := list.unused(); !slices.Equal(got, []string{"* => exit 1"}) {
 		t.Errorf("the unused entries are %q", got)
-	}
-}
-
-func TestExceptionsApplyOnlyToTheirReleases(t *testing.T) {
-	list := newExceptions("* + general", "0.3,0.4 - old", "0.4,0.5 - newer", "0.5 - newest").forRelease("0.4")
-	if !list.excuse("0.4 - old") || list.excuse("0.4 - newest") {
-		t.Error("the entries of the wrong releases apply")
-	}
-	if got := list.unused(); !slices.Equal(got, []string{"0.4 - newer"}) {
-		t.Errorf("the unused entries are %q", got)
-	}
-	if !list.excuse("0.4 + general") {
-		t.Error("the entry for all releases does not apply")
 	}
 }

@@ -1,11 +1,11 @@
-// Package compattest compares this build with earlier releases, as the programs and scripts of users see them. Run it with
+// Package compattest compares this build with the last release, as the programs and scripts of users see them. Run it with
 // .ci/run compat, which builds the binaries and gives them a network namespace, because commands can fall back to default ports.
 //
 // Each binary runs the scripts in testdata: without a server, on its own standalone server, and on an ensemble from its own troupe init.
 // The result of each line is reduced to facts that do not depend on the run: exit codes and HTTP statuses, JSON fields and their types,
 // table columns and the number of fields in rows, keys, flags, metrics with their types and labels, and the names, modes and formats of
 // files. Prose and most values are not compared. A fact that only one of two binaries has must be listed in testdata/accepted.txt,
-// or in testdata/varying.txt if it depends on timing.
+// or in testdata/varying.txt if it depends on timing. The kinds of facts in testdata/additions.txt may be added without an entry.
 //
 // # Scripts
 //

@@ -15,39 +15,37 @@ import (
 
 var (
 	binaryFlag   = flag.String("binary", "", "absolute path of this build; empty: build it from this source tree")
-	releasedFlag = flag.String("released", "", "the releases, as VERSION=ABSOLUTE-PATH, separated by commas")
+	releasedFlag = flag.String("released", "", "absolute path of the binary of the last release")
 	recordFlag   = flag.String("record", "", "existing directory for the output and the facts of each probe")
 )
 
 // serverScripts run in this order on the same servers.
 var serverScripts = []string{"shell", "routes", "commands"}
 
-func TestReleases(t *testing.T) {
+func TestLastRelease(t *testing.T) {
 	if *releasedFlag == "" {
-		t.Skip("needs the binaries of the releases: pass -released")
+		t.Skip("needs the binary of the last release: pass -released")
 	}
 	binary := *binaryFlag
 	if binary == "" {
 		binary = servertest.Binary(t)
 	}
 	varying := readExceptions(t, "varying")
+	additions := readExceptions(t, "additions")
+	accepted := readExceptions(t, "accepted")
 	current := observe(t, thisBuild, binary)
-	for release := range strings.SplitSeq(*releasedFlag, ",") {
-		version, path, _ := strings.Cut(release, "=")
-		accepted := readExceptions(t, "accepted").forRelease(version)
-		var unlisted []string
-		for _, d := range differences(observe(t, version, path), current) {
-			if !varying.excuse(d[len("+ "):]) && !accepted.excuse(version+" "+d) {
-				unlisted = append(unlisted, version+" "+d)
-			}
+	var unlisted []string
+	for _, d := range differences(observe(t, "release", *releasedFlag), current) {
+		if !varying.excuse(d[len("+ "):]) && !accepted.excuse(d) && !additions.excuse(d) {
+			unlisted = append(unlisted, d)
 		}
-		if len(unlisted) > 0 {
-			t.Errorf("this build lacks (-) or adds (+) these facts; repair that, or give the reason in testdata/accepted.txt:\n%s",
-				strings.Join(unlisted, "\n"))
-		}
-		for _, line := range accepted.unused() {
-			t.Errorf("remove the version %s from the unused entry in testdata/accepted.txt: %s", version, line)
-		}
+	}
+	if len(unlisted) > 0 {
+		t.Errorf("this build lacks (-) or adds (+) these facts; repair that, or give the reason in testdata/accepted.txt:\n%s",
+			strings.Join(unlisted, "\n"))
+	}
+	for _, line := range accepted.unused() {
+		t.Errorf("remove the unused entry from testdata/accepted.txt: %s", line)
 	}
 	count := 0
 	for _, f := range current {
@@ -99,20 +97,6 @@ func newExceptions(lines ...string) (list exceptions) {
 		list = append(list, exception{line: line, pattern: regexp.MustCompile(pattern)})
 	}
 	return list
-}
-
-// forRelease returns the entries of accepted.txt that apply to a version, each with that version as its first field. Those for all versions
-// are general rules, which need not be used.
-func (list exceptions) forRelease(version string) (selected exceptions) {
-	for _, e := range list {
-		versions, rest, _ := strings.Cut(e.line, " ")
-		if versions == "*" || slices.Contains(strings.Split(versions, ","), version) {
-			entry := newExceptions(version + " " + rest)[0]
-			entry.used = versions == "*"
-			selected = append(selected, entry)
-		}
-	}
-	return selected
 }
 
 // excuse reports whether an entry matches a text, and marks the first such entry as used.

@@ -111,7 +111,7 @@ func TestScriptsCoverTheProduct(t *testing.T) {
 	for name, pattern := range surface(t) {
 		matches := regexp.MustCompile(pattern).MatchString
 		if !slices.ContainsFunc(probes, func(p probe) bool { return !p.setup && matches(p.text) }) && !omitted.excuse(name) {
-			t.Errorf("%s is not compared with the releases: add a line to a script in testdata", name)
+			t.Errorf("%s is not compared with the last release: add a line to a script in testdata", name)
 		}
 	}
 	for _, line := range omitted.unused() {

@@ -24,8 +24,8 @@
 // join and troupe leave (production_test.go). One more row follows the runbooks for backups, rolling restarts and recovery. A row that
 // cannot apply gives the reason in its field plainOnly.
 //
-// The rollbacks need the binaries of earlier versions, which the flags -released and -without-identities name. ZooKeeper runs the same
-// steps without a change of version. A kill does not discard unsynced data; server/killtest and the simulation cover that.
+// The rollbacks need the binary of the last release, which the flag -released names. ZooKeeper runs the same steps without a change of
+// version. A kill does not discard unsynced data; server/killtest and the simulation cover that.
 //
 // TestEnsembleLastsForYears (years_test.go) takes one ensemble from troupe init through the runbooks of the manual, while an application
 // writes and the clock advances by more than three years. After each step, and within the steps, troupe status must have exactly the
@@ -34,8 +34,6 @@
 // TestStandbySite (standby_test.go) reads the commands of the manual's section "Standby site", and runs them twice in a row.
 //
 // TestRemedies (remedies_test.go) provokes each finding whose advice is a command that changes data, and runs that command.
-//
-// TestRollbackKeepsEncryptedBackups (encryption_test.go) lets the binary in -released lead on a directory with encrypted backups.
 //
 // The tests in bucket_test.go keep backups in a real S3 server, SeaweedFS, which the flag -weed names. The CI step bucket runs them.
 package proceduretest

@@ -14,8 +14,7 @@ import (
 var (
 	longFlag     = flag.Bool("long", false, "run the procedures")
 	binaryFlag   = flag.String("binary", "", "absolute path of the troupe binary; empty: build it from this source tree")
-	releasedFlag = flag.String("released", "", "absolute path of the binary of an earlier release; 0.2 or later for -profile production")
-	ancientFlag  = flag.String("without-identities", "", "absolute path of a binary that predates ensemble ids and directory ids")
+	releasedFlag = flag.String("released", "", "absolute path of the binary of the last release")
 	weedFlag     = flag.String("weed", "", "absolute path of the SeaweedFS binary, which the tests of backups in a bucket need")
 )
 
@@ -53,10 +52,8 @@ func TestProcedures(t *testing.T) {
 }
 
 func runAll(t *testing.T, on target) {
-	earlier := []struct{ flag, binary string }{{"released", *releasedFlag}, {"without-identities", *ancientFlag}}
 	rows := procedures
 	if on.profile == servertest.Production {
-		earlier = earlier[:1] // a binary without identities cannot read the files of troupe init
 		rows = slices.Concat(runbooks, procedures)
 	}
 	for _, p := range rows {
@@ -64,14 +61,12 @@ func runAll(t *testing.T, on target) {
 			t.Run(p.name, func(t *testing.T) { p.run(t, on, on.program) })
 			continue
 		}
-		for _, version := range earlier {
-			t.Run(p.name+", "+version.flag, func(t *testing.T) {
-				if version.binary == "" {
-					t.Skipf("needs the binary of an earlier version: pass -%s", version.flag)
-				}
-				p.run(t, on, servertest.TroupeAt(version.binary))
-			})
-		}
+		t.Run(p.name, func(t *testing.T) {
+			if *releasedFlag == "" {
+				t.Skip("needs the binary of the last release: pass -released")
+			}
+			p.run(t, on, servertest.TroupeAt(*releasedFlag))
+		})
 	}
 }
 

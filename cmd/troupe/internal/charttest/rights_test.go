@@ -5,7 +5,6 @@ package charttest
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 )
@@ -25,31 +24,6 @@ func (r *release) grantEdit() {
 	for _, role := range []string{"aggregate-to-edit", "aggregate-to-view"} {
 		r.kubectl("create", "rolebinding", role, "--clusterrole", "system:"+role, "--user", "deployer")
 	}
-}
-
-func TestDeployerWithoutRolesUpgradesFromReleasedChart(t *testing.T) {
-	if os.Getenv("RELEASED_CHART") == "" {
-		t.Skip("RELEASED_CHART is not set")
-	}
-	if _, err := os.Stat(os.Getenv("RELEASED_CHART") + "/templates/_rollback.tpl"); err == nil {
-		t.Skip("the released chart already checks the deployer's rights at the installation")
-	}
-	r := newRelease(t)
-	r.grantEdit()
-	r.chart = os.Getenv("RELEASED_CHART")
-	await(t, "the installation", func() error { return r.tryUpgrade("replicaCount=3", deployer) })
-	r.chart = chart
-	r.upgrade("replicaCount=3", deployer)
-	r.upgrade("replicaCount=3", deployer) // the first upgrade must not turn the check on
-	notes := mustRun(t, "helm", "get", "notes", "zk", "--namespace", r.namespace)
-	if hooks := r.hooks(); !strings.Contains(hooks, "kind: Role") || !strings.Contains(notes, "scaleDownJob.rbac=false") {
-		t.Errorf("wrong hooks or notes:\n%s\n%s", hooks, notes)
-	}
-	r.kubectl("annotate", "configmap", r.name, "troupe/check-rollback=true")
-	if err := r.tryUpgrade("replicaCount=3", deployer); !strings.Contains(fmt.Sprint(err), "set scaleDownJob.rbac=false") {
-		t.Errorf("with the check, got %v", err)
-	}
-	r.upgrade("scaleDownJob.rbac=false", deployer)
 }
 
 // The default values need only the role edit. A deployer that requests a Role without the right learns that before a rollback.

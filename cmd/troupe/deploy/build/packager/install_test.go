@@ -14,9 +14,6 @@ import (
 
 var dist = flag.String("dist", "", "absolute path of a directory with the artifacts for this machine's platform only")
 
-// autostartRelease is the last release whose Debian package started and enabled the service.
-const autostartRelease = "8733bd23247d76af8e88cee9ee2671f87718fe62"
-
 func needTools(t *testing.T, names ...string) {
 	t.Helper()
 	for _, name := range names {
@@ -82,25 +79,6 @@ func TestDebianLifecycle(t *testing.T) {
 func TestRPMLifecycle(t *testing.T) {
 	needTools(t, "systemctl", "rpm")
 	runScenario(t, artifacts(t), "lifecycle.sh", "rpm")
-}
-
-func TestUpgradeFromReleasedDebianPackage(t *testing.T) {
-	needTools(t, "systemctl", "adduser")
-	input := artifacts(t)
-	released := filepath.Join(input, "released")
-	if err := os.Mkdir(released, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"postinst", "prerm", "postrm"} {
-		script, err := exec.Command("git", "show", autostartRelease+":cmd/troupe/deploy/build/debian/"+name).Output()
-		if err != nil {
-			t.Skipf("this clone lacks commit %.7s: %v", autostartRelease, err)
-		}
-		if err := os.WriteFile(filepath.Join(released, name), script, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	runScenario(t, input, "released.sh")
 }
 
 func TestServiceRunsWithTheUnitsUserAndPaths(t *testing.T) {
