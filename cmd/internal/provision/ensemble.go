@@ -157,7 +157,6 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 	if err != nil {
 		return nil, nil, err
 	}
-	losesQuorum := 2*remaining.voters() <= old.voters()
 	if c.observers {
 		remaining.Observers = append(remaining.Observers, c.added...)
 	}
@@ -182,13 +181,12 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 	}
 	members, err := loadAuthority(dir, member)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, fmt.Errorf("issuing and revoking the certificates of hosts requires the member CA and its key: %w", err)
 	}
 	for i, h := range c.removed {
 		c.removed[i] = old.Hosts[indexOf(old.Hosts, h)] // the spelling of its directory
 	}
-	// A member that runs in dir applies a CRL immediately, which must not take the quorum that troupe leave needs.
-	c.revokeLater = losesQuorum && slices.ContainsFunc(configs, b.hasData)
+	c.revokeLater = len(c.removed) > 0 && revocationRisksQuorum(dir, old, configs)
 	if len(c.removed) > 0 && !c.revokeLater {
 		if err := b.revokeHosts(c.removed, remaining, members); err != nil {
 			return nil, nil, err
@@ -204,16 +202,6 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 		b.replace(config.mode, []byte(config.text), string(config.host), configFile)
 	}
 	return b, &next, b.updateLists(old, &next)
-}
-
-// hasData reports whether a host's data directory exists on this machine, as it does if the member runs in the batch's directory.
-func (b *batch) hasData(c *hostConfig) bool {
-	path := c.get("dataDir")
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(b.dir, string(c.host), path)
-	}
-	_, err := os.Stat(path)
-	return err == nil
 }
 
 // extend adds the directories of the hosts that a change adds. The configurations are those of the remaining hosts.

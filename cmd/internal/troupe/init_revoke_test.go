@@ -12,6 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/internal/provision"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
 func initOutput(t *testing.T, dir, args string) string {
@@ -86,19 +88,38 @@ func TestInitReportsWhatItCannotRevoke(t *testing.T) {
 
 // Members that run in the directory apply a CRL immediately, and troupe leave needs their quorum.
 func TestInitKeepsTheQuorumOfMembersInItsDirectory(t *testing.T) {
-	dir := cmdtest.MemoryDir(t)
-	first := runCert(t, dir, "init a b c")
-	if err := os.Mkdir(filepath.Join(dir, "a", "data"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	for _, step := range []struct {
-		host     string
-		deferred bool
-	}{{"c", false}, {"b", true}} {
-		out := initOutput(t, dir, "--remove "+step.host)
-		valid := accepted(t, provisionedFiles(t, dir)["a/member-ca.pem"], first[step.host+"/member.pem"])
-		if valid != step.deferred || strings.Contains(out, "troupe cert revoke "+step.host) != step.deferred {
-			t.Errorf("%s is accepted: %t\n%s", step.host, valid, out)
+	for _, c := range []struct {
+		running, before, args string
+		deferred              bool
+	}{
+		{"", "", "--remove b c", false},
+		{"a b", "", "d --replace c", false},
+		{"a b c", "", "--remove c", false},
+		{"a b c", "", "--remove b c", true},
+		{"b c", "", "d --replace c", true},
+		{"a b c", "d --replace b", "e --replace c", true},
+		{"a b c", "--remove b", "--remove c", true},
+	} {
+		dir := cmdtest.MemoryDir(t)
+		first := runCert(t, dir, "init a b c")
+		for host := range strings.FieldsSeq(c.running) {
+			own := filepath.Join(dir, host, "data", "troupe")
+			if err := os.MkdirAll(own, 0o700); err != nil {
+				t.Fatal(err)
+			}
+			lock, err := persistence.LockFolder(disk.OSFS{}, own)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = lock.Close() })
+		}
+		if c.before != "" {
+			initOutput(t, dir, c.before)
+		}
+		out := initOutput(t, dir, c.args)
+		valid := accepted(t, provisionedFiles(t, dir)["a/member-ca.pem"], first["c/member.pem"])
+		if valid != c.deferred || strings.Contains(out, "troupe cert revoke c") != c.deferred {
+			t.Errorf("%+v: c is accepted: %t\n%s", c, valid, out)
 		}
 	}
 }
