@@ -74,12 +74,23 @@ func (c *Client) CreateACL(n *Create) []messages.ACL {
 
 // SetACL returns the ACL that a permitted setACL stores, given the result of Expand. A library's default is replaced as in a create, but
 // also below a parent that is open. Any other entry is literal unless the subtree is sealed, so that an application can fence by ACL.
-func (c *Client) SetACL(path string, acl, parent []messages.ACL) []messages.ACL {
-	root, _ := c.Subtrees.Find(path)
-	if !messages.IsOpenACL(acl) {
-		acl = c.sealedACL(c.Subtrees[root], acl)
+func (c *Client) SetACL(path string, expanded, parent []messages.ACL) []messages.ACL {
+	root, owner := c.Subtrees.Find(path)
+	if root == "" {
+		return expanded
 	}
-	return c.Subtrees.NodeACL(path, acl, c.Subtrees.NodeACL(root, parent, nil))
+	s := c.Subtrees[root]
+	acl := expanded
+	if !messages.IsOpenACL(acl) {
+		acl = c.sealedACL(s, acl)
+	}
+	parent = c.Subtrees.NodeACL(root, parent, nil)
+	acl = c.Subtrees.NodeACL(path, acl, parent)
+	if path == root || !s.Opens(expanded) || c.ownerPerms(s, c.IDs...) == messages.PermAll {
+		return acl
+	}
+	acl, withheld := limitOwner(owner, acl, expanded, parent)
+	return c.keepCreator(owner, acl, parent, withheld)
 }
 
 // sealedACL applies the seal of s, if it has one. The owner gets the permissions of the entries that match the client, and the others are

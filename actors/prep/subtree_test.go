@@ -109,9 +109,9 @@ func TestOwnerSharesNodes(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
 	both := slices.Concat(policy.Private("red"), policy.Private("blue"))
 	d.wantAll(messages.ErrOK, d.createWith("/red/both", "", both), d.create("/red/all", 0), d.replaceACL("/red/all", actortest.OpenACL()))
-	d.as(identityOf("blue")).mustCreate("/red/both/a", "/red/all/a")
+	d.as(identityOf("blue")).mustCreate("/red/both/a")
 	d.wantACL(both, "/red/both/a")
-	d.wantACL(actortest.OpenACL(), "/red/all/a")
+	d.wantACL(policy.Private("red"), "/red/all")
 }
 
 func TestCreatorACLAdmitsOnlyUsersOfTheWholeSubtree(t *testing.T) {
