@@ -106,10 +106,21 @@ func nearest(list []spelling, name string, onlyProtection bool) spelling {
 			limit = d - 1
 		}
 	}
+	if best.name == "" {
+		bare := withoutEnabled(letters)
+		if i := slices.IndexFunc(list, func(s spelling) bool { return withoutEnabled(s.letters) == bare }); i >= 0 {
+			best = list[i]
+		}
+	}
 	if onlyProtection && !best.protection {
 		return spelling{}
 	}
 	return best
+}
+
+// withoutEnabled removes the last word that only some switches have, and that is easily added or omitted.
+func withoutEnabled(letters []rune) string {
+	return strings.TrimSuffix(strings.TrimSuffix(string(letters), "enabled"), "enable")
 }
 
 // nearestKey returns the key that an unknown one was probably meant to be, or "".

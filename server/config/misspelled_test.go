@@ -150,6 +150,14 @@ func TestMisspelledProtectionInOtherForms(t *testing.T) {
 	}
 }
 
+func TestProtectionWithOrWithoutEnabled(t *testing.T) {
+	for _, key := range []string{"ssl.quorum.enabled", "ssl.quorum.enable", "sslQuorumEnabled", "admin.auth.enabled", "enforce.auth"} {
+		if _, _, err := Load("", nil, map[string]string{key: "true"}); !isRefused(err) {
+			t.Errorf("%s: %v", key, err)
+		}
+	}
+}
+
 // TestOtherNamesAreNotMisspellings checks the names that ZooKeeper, its images, Kubernetes and other programs use.
 func TestOtherNamesAreNotMisspellings(t *testing.T) {
 	slowtest.Mark(t)
