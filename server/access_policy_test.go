@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
@@ -44,6 +45,33 @@ func TestAccessPolicy(t *testing.T) {
 		}
 		return out.String()
 	})
+}
+
+func TestPreparedQuotaNodesAreRefused(t *testing.T) {
+	k := newPolicyKit(t)
+	for _, c := range []struct {
+		node string
+		mode client.Mode
+	}{
+		{"/x/zookeeper_limits", client.Persistent},
+		{"/zookeeper_limits/zookeeper_limits", client.Persistent},
+		{"/zookeeper_limits", client.Ephemeral},
+		{"/zookeeper_limits", client.Container},
+		{"/zookeeper_stats", client.Ephemeral},
+	} {
+		root := k.newPath("")
+		node := messages.QuotaPath + root + c.node
+		owner := k.clients["owner"]
+		k.must(owner.CreateParents(t.Context(), node, client.CreateOptions{}))
+		_, err := owner.Create(t.Context(), node, nil, c.mode)
+		k.must(err)
+		change := users.SubtreeChange{Change: users.Change{Action: "add", Name: "owner"}, Paths: []string{root}, MaxNodes: 5}
+		if r := k.http("admin", http.MethodPost, "/users/subtrees", k.json(change)); !strings.Contains(r.Body, node+" would defeat a quota") {
+			t.Errorf("%+v: %d %s", c, r.Status, r.Body)
+		}
+		k.must(owner.Delete(t.Context(), node, -1))
+		k.change("add", "owner", change)
+	}
 }
 
 func bySeal(result func(sealed bool) string) string {

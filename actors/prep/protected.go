@@ -2,6 +2,7 @@ package prep
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/messages"
@@ -33,7 +34,18 @@ func (p *Processor) mayChangeQuota(r *messages.Request, path string, perm messag
 		}
 		return byACL || c.IsAdmin()
 	}
-	return byACL
+	return byACL && p.mayLimit(r, path, perm)
+}
+
+// mayLimit reports whether a client may set the limits in the node at path, if it is such a node. While /zookeeper/quota is open, the
+// client must have a right to change the limited node. Otherwise every client could block the writes to any private node.
+func (p *Processor) mayLimit(r *messages.Request, path string, perm messages.Perm) bool {
+	limited, isLimit := strings.CutSuffix(strings.TrimPrefix(path, messages.QuotaPath), "/"+messages.QuotaLimitNode)
+	if !isLimit || limited == "" || !p.opts.EnforceQuota || perm&(messages.PermCreate|messages.PermWrite) == 0 || p.managesQuota(r, path) {
+		return true
+	}
+	node, exists := p.pending.get(limited)
+	return !exists || p.allowed(r, limited, node.acl, messages.PermAll&^messages.PermRead)
 }
 
 // mayChangeRules reports whether a client that the ACL admits may also change a node that holds a stage's rules. Where there are stored

@@ -2,6 +2,7 @@ package prep
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
@@ -150,6 +151,39 @@ func TestOnlyAdminsChangeTheQuotaOfASubtree(t *testing.T) {
 	d.wantInMulti(messages.ErrOK, anyVersion(messages.OpCheck, messages.QuotaPath+"/open/red"))
 	d.prep.auth.SkipACL(true)
 	d.want(messages.ErrOK, removal(messages.QuotaPath+"/open"))
+}
+
+func TestQuotaNeedsARightToChangeItsNode(t *testing.T) {
+	const limits = messages.QuotaPath + "/app/" + messages.QuotaLimitNode
+	open := actortest.OpenACL()
+	reds := slices.Concat(policy.Private("red"), messages.WorldACL(messages.PermRead))
+	for _, c := range []struct {
+		user          string
+		acl, quotaACL []messages.ACL
+		enforced      bool
+		want          messages.ErrCode
+	}{
+		{"blue", reds, open, true, messages.ErrNoAuth},
+		{"red", reds, open, true, messages.ErrOK},
+		{"blue", open, open, true, messages.ErrOK},
+		{"blue", reds, policy.Private("blue"), true, messages.ErrOK},
+		{"blue", reds, open, false, messages.ErrOK},
+	} {
+		for _, form := range writeForms(open) {
+			if strings.HasPrefix(form.name, "sequential") || (!form.creates && form.name != "set" && form.name != "set in a multi") {
+				continue
+			}
+			d := newOpenKit(t, false)
+			d.prep.opts.EnforceQuota = c.enforced
+			d.prepare("/app", open, c.acl)
+			d.prepare(limits, open, map[bool][]messages.ACL{false: open}[form.creates])
+			d.wantAll(messages.ErrOK, d.replaceACL(messages.QuotaPath, c.quotaACL))
+			d.apply()
+			if got := form.send(d.as(identityOf(c.user)), limits); got != c.want {
+				t.Errorf("%s of %+v: got %v", form.name, c, got)
+			}
+		}
+	}
 }
 
 func TestOnlyAdminsChangeTheOpenNodesOfAStage(t *testing.T) {

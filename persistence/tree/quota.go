@@ -78,6 +78,23 @@ func (t *Tree) Quotas() (all []Quota) {
 	return all
 }
 
+// StrayQuotaNode returns a node that would defeat a quota on path, or "" if there is none: deeper limits without statistics, which exempt
+// their subtree, or one of the quota's own nodes that can expire.
+func (t *Tree) StrayQuotaNode(path string) string {
+	for _, root := range slices.Sorted(maps.Keys(t.quotas.roots)) {
+		if root != path && messages.HasPathPrefix(root, path) && t.quotas.roots[root].stats == none {
+			return messages.JoinPath(messages.QuotaPath+root, messages.QuotaLimitNode)
+		}
+	}
+	for _, name := range []string{messages.QuotaLimitNode, messages.QuotaStatNode} {
+		node := messages.JoinPath(messages.QuotaPath+path, name)
+		if n, ok := t.LookupString(node); ok && n.Owner() != 0 {
+			return node
+		}
+	}
+	return ""
+}
+
 // ExceededQuotas returns the quotas whose subtrees are above a hard limit, sorted by their paths. No quota applies in /zookeeper.
 func (t *Tree) ExceededQuotas() []Quota {
 	return slices.DeleteFunc(t.Quotas(), func(q Quota) bool { return q.Excess() == "" || messages.HasPathPrefix(q.Root, messages.SystemPath) })

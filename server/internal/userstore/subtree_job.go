@@ -67,6 +67,10 @@ func (j *subtreeJob) run(ctx context.Context, dryRun bool) (err error) {
 	if err := j.record(setup); err != nil {
 		return err
 	}
+	view.Tree.Read(func(t *tree.Tree) { err = j.checkQuotas(t) }) // users could change them until the record was stored
+	if err != nil {
+		return refusal{err}
+	}
 	return j.finish(ctx)
 }
 
@@ -95,6 +99,9 @@ func (j *subtreeJob) plan(t *tree.Tree, stored *users.Table) (err error) {
 			return err
 		}
 	}
+	if err := j.checkQuotas(t); err != nil {
+		return err
+	}
 	return cmp.Or(j.store.requireSubtrees((c.Sealed != nil && *c.Sealed) || len(c.Share)+len(c.ShareRead) > 0), j.enter(j.planned))
 }
 
@@ -117,6 +124,19 @@ func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
 	q.CountHard, q.BytesHard = cmp.Or(c.MaxNodes, q.CountHard), cmp.Or(c.MaxBytes, q.BytesHard)
 	j.quotas = append(j.quotas, q)
 	return err
+}
+
+// checkQuotas refuses nodes in /zookeeper/quota with which a user could escape the quota of its subtree, now or once it gets one.
+func (j *subtreeJob) checkQuotas(t *tree.Tree) error {
+	for _, path := range j.change.Paths {
+		if node := t.StrayQuotaNode(path); node != "" {
+			return fmt.Errorf("the node %s would defeat a quota on %s: delete it with troupe cli deleteall, and repeat the command", node, path)
+		}
+		if _, err := quotas.Current(t, path); err != nil && len(j.quotas) > 0 {
+			return err
+		}
+	}
+	return nil
 }
 
 // enter adds the records of the change to all. A subtree whose user has been removed may pass to another one, without its shares.

@@ -38,6 +38,16 @@ type freed struct {
 	nodes, bytes int
 }
 
+// mayLimit reports whether the client may create or set a node: a quota's limits require a right to change the limited node.
+func (w *write) mayLimit(path string) bool {
+	path, isLimit := strings.CutSuffix(path, "/"+messages.QuotaLimitNode)
+	path, inside := strings.CutPrefix(path, messages.QuotaPath)
+	if !isLimit || !inside || !w.settings.EnforceQuota || w.settings.ZooKeeper || w.nodes[path] == nil {
+		return true
+	}
+	return w.Allows(w.client, w.nodes[path].ACL, messages.PermAll&^messages.PermRead)
+}
+
 // exceedsQuota reports whether a hard quota refuses a write that adds nodes and bytes at a path.
 func (w *write) exceedsQuota(path string, nodes, bytes int) bool {
 	for ; w.settings.EnforceQuota && len(path) > 1; path, _ = split(path) {

@@ -166,6 +166,8 @@ func (w *write) create(op messages.OpCode, r jute.CreateRequest, result *Result)
 	switch {
 	case !validPath(r.Path):
 		return messages.ErrBadArguments
+	case !w.mayLimit(r.Path):
+		return messages.ErrNoAuth
 	case w.nodes[r.Path] != nil && op == messages.OpCreateIfNotExists:
 		return messages.ErrOK
 	case w.nodes[r.Path] != nil:
@@ -235,6 +237,8 @@ func (w *write) setData(r jute.SetDataRequest, result *Result) messages.ErrCode 
 	switch {
 	case code != messages.ErrOK:
 		return code
+	case !w.mayLimit(r.Path):
+		return messages.ErrNoAuth
 	case w.exceedsQuota(r.Path, 0, len(r.Data)-len(n.Data)):
 		return messages.ErrQuotaExceeded
 	case !versionMatches(r.Version, n.Stat.Version):
