@@ -107,6 +107,9 @@ func TestInitKeepsTheQuorumOfMembersInItsDirectory(t *testing.T) {
 			if err := os.MkdirAll(own, 0o700); err != nil {
 				t.Fatal(err)
 			}
+			if err := os.WriteFile(filepath.Join(own, "lock"), nil, 0o600); err != nil { // provisionedFiles checks the modes
+				t.Fatal(err)
+			}
 			lock, err := persistence.LockFolder(disk.OSFS{}, own)
 			if err != nil {
 				t.Fatal(err)
