@@ -161,7 +161,7 @@ func TestWrongKeysOfTLSPort(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.pem")
 	writeFile(t, file, "nothing")
 	for _, c := range []struct{ key, file string }{{"ssl.keyStore.location", file}, {"ssl.keyStore.location", "/no/such/file.pem"}} {
-		err := startError(t, "secureClientPort=0", c.key+"="+c.file)
+		err := startError(t, "secureClientPort=0", "ssl.clientAuth=none", c.key+"="+c.file)
 		if err == nil || !strings.Contains(err.Error(), c.key) || !strings.Contains(err.Error(), c.file) {
 			t.Errorf("%v", err)
 		}

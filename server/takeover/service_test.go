@@ -219,11 +219,11 @@ func TestEndIsForgotten(t *testing.T) {
 		if err := all[1].noteEnd(end); err != nil {
 			t.Fatal(err)
 		}
-		if s := all[1].state(); s.Ended != Zxid(end) {
+		if s := all[1].state(false); s.Ended != Zxid(end) {
 			t.Errorf("it knows %v", s.Ended)
 		}
 		goesOn()
-		if s := all[1].state(); s.Ended != 0 {
+		if s := all[1].state(false); s.Ended != 0 {
 			t.Errorf("after %s it still takes %v for the end", what, s.Ended)
 		}
 	}
