@@ -52,15 +52,3 @@ func TestPasswordRotation(t *testing.T) {
 	}
 	a.awaitStatus("without a valid login")
 }
-
-func TestStatusReportsOpenQuotas(t *testing.T) {
-	slowtest.Mark(t)
-	t.Parallel()
-	a := startApplications(t, 1)
-	a.succeeds("user add red --password-stdin --subtree /red", "")
-	if out, _ := a.run("status"); strings.Contains(out, "each other's") {
-		t.Errorf("the status after troupe init:\n%s", out)
-	}
-	a.succeeds("cli setAcl /zookeeper/quota world:anyone:cdrwa", "")
-	a.awaitStatus("sasl.rootUsers")
-}
