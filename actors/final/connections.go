@@ -11,7 +11,7 @@ type connState struct {
 	identities []messages.Identity
 	pending    messages.Output
 	flow       flow
-	withheld   withheldWatches
+	withheld   withheldEvents
 	walks      []*walk       // the newest last
 	lastEvent  messages.Zxid // of the last transaction that fired one of its watches
 	dirty      bool          // it is in encoder.dirty

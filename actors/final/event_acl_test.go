@@ -110,10 +110,10 @@ func TestRestoredWatchOnMissingNodeFires(t *testing.T) {
 	}
 }
 
-func TestWithheldWatchesAreBounded(t *testing.T) {
+func TestWithheldEventsAreBounded(t *testing.T) {
 	k := newWatchKit(t)
 	k.restore(existWatches, slices.Repeat([]string{"/a"}, maxWithheldBytes/8)...)
-	if h := k.f.conns.byID[1].withheld; len(h.watches) == 0 || len(h.watches) > maxWithheldBytes/16 {
-		t.Errorf("%d watches are withheld", len(h.watches))
+	if h := k.f.conns.byID[1].withheld; len(h.events) == 0 || len(h.events) > maxWithheldBytes/16 {
+		t.Errorf("%d events are withheld", len(h.events))
 	}
 }

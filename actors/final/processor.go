@@ -144,9 +144,7 @@ func (f *Processor) ConnIdentities(m *messages.ConnIdentities) {
 		return
 	}
 	c.addIdentities(m.Identities)
-	if len(c.withheld.watches) > 0 {
-		f.watches.retryWithheld(c)
-	}
+	f.watches.retryWithheld(c)
 }
 
 // Written serves a connection's held requests as far as its window allows. nowUs is the time in monotonic microseconds.

@@ -100,71 +100,71 @@ func (ws *watchSet) restoreOneShots(c *connState, kind int, l *pathList, seen in
 		hints := ws.tree.Prefetch(len(paths), func(i int) string { return paths[i] })
 		for i, path := range paths {
 			n, exists := finder.Lookup(ws.tree, path, hints[i])
-			ws.restoreOneShot(c, oneShot{kind, path}, n, exists, seen)
+			ws.restoreOneShot(c, kind, path, n, exists, seen)
 		}
 	}
 }
 
-// oneShot is an entry of one of the first three lists.
-type oneShot struct {
-	kind int
-	path string
-}
-
 // restoreOneShot sets a watch, or fires it if its node n has changed since the zxid `seen`.
-func (ws *watchSet) restoreOneShot(c *connState, w oneShot, n tree.Node, exists bool, seen int64) {
+func (ws *watchSet) restoreOneShot(c *connState, kind int, path string, n tree.Node, exists bool, seen int64) {
 	var e messages.EventType
 	switch {
-	case w.kind == existWatches && exists:
+	case kind == existWatches && exists:
 		e = messages.EventNodeCreated
-	case w.kind != existWatches && !exists:
+	case kind != existWatches && !exists:
 		e = messages.EventNodeDeleted
-	case w.kind == dataWatches && int64(n.Mzxid()) > seen:
+	case kind == dataWatches && int64(n.Mzxid()) > seen:
 		e = messages.EventNodeDataChanged
-	case w.kind == childWatches && int64(n.Pzxid()) > seen:
+	case kind == childWatches && int64(n.Pzxid()) > seen:
 		e = messages.EventNodeChildrenChanged
-	case w.kind == childWatches:
-		ws.table.AddChild(c.id, w.path)
+	case kind == childWatches:
+		ws.table.AddChild(c.id, path)
 		return
 	default:
-		ws.table.AddData(c.id, w.path)
+		ws.table.AddData(c.id, path)
 		return
 	}
 	var acl []messages.ACL // a missing node is open: every client can learn that it is missing
 	if exists {
 		acl = n.ACL()
 	}
-	if !ws.replies.eventIfAllowed(c, noZxid, e, w.path, acl) {
-		c.withheld.add(w)
-	}
+	ws.sendMissed(c, missedEvent{e, path, acl})
 }
 
-// maxWithheldBytes limits the memory of one connection's withheld watches. Further ones are dropped, as ZooKeeper drops all of them.
+// missedEvent reports a change that happened while a client was disconnected.
+type missedEvent struct {
+	kind messages.EventType
+	path string
+	acl  []messages.ACL // of the node when the watch was restored
+}
+
+// maxWithheldBytes limits the memory of one connection's withheld events. Further ones are dropped, as ZooKeeper drops all of them.
 const maxWithheldBytes = 256 << 10
 
-// withheldWatches are restored watches that are due, but whose nodes the client may not read. They wait for its next login, because aiozk
-// restores its watches before the application can repeat its addauth.
-type withheldWatches struct {
-	watches []oneShot
-	bytes   int
+// withheldEvents are missed events that the client may not see. They wait for its next login, because aiozk restores its watches before
+// the application can repeat its addauth.
+type withheldEvents struct {
+	events []missedEvent
+	bytes  int
 }
 
-func (h *withheldWatches) add(w oneShot) {
-	size := int(unsafe.Sizeof(w)) + len(w.path)
-	if h.bytes+size <= maxWithheldBytes {
-		h.watches = append(h.watches, oneShot{w.kind, strings.Clone(w.path)})
-		h.bytes += size
+// sendMissed queues or withholds an event.
+func (ws *watchSet) sendMissed(c *connState, e missedEvent) {
+	size := int(unsafe.Sizeof(e)) + len(e.path)
+	if ws.replies.eventIfAllowed(c, noZxid, e.kind, e.path, e.acl) || c.withheld.bytes+size > maxWithheldBytes {
+		return
 	}
+	e.path = strings.Clone(e.path)
+	c.withheld.events = append(c.withheld.events, e)
+	c.withheld.bytes += size
 }
 
-// retryWithheld restores the withheld watches of a client that has logged in.
+// retryWithheld sends the withheld events that a client may see after a login.
 func (ws *watchSet) retryWithheld(c *connState) {
 	defer ws.replies.closeOnPanic(c, &watchEvent, markOf(c))
-	watches := c.withheld.watches
-	c.withheld = withheldWatches{}
-	for _, w := range watches {
-		n, exists := ws.tree.LookupString(w.path)
-		ws.restoreOneShot(c, w, n, exists, noZxid)
+	events := c.withheld.events
+	c.withheld = withheldEvents{}
+	for _, e := range events {
+		ws.sendMissed(c, e)
 	}
-	ws.limitRestoredWatches(c)
 }

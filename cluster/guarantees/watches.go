@@ -97,7 +97,11 @@ func (p *replay) expectEvent(w *watcher, t model.Trigger, z messages.Zxid, earli
 // checkEventsBefore verifies that all events up to the current state precede a reply. The reply may itself cause the missed events.
 func (p *replay) checkEventsBefore(w *watcher, r *request, missed []model.Trigger) {
 	for _, t := range missed {
-		p.expectEvent(w, t, noZxid, r.sent, true)
+		if p.options.ZooKeeper || p.tree.Allows(p.client(r), t.ACL, messages.PermRead) {
+			p.expectEvent(w, t, noZxid, r.sent, true)
+		} else if p.tree.Allows(model.Client{Identities: w.conn.identities}, t.ACL, messages.PermRead) {
+			w.ignoreWithheld(t)
+		}
 	}
 	w.last = r
 	if !w.listed && !w.Empty() {
@@ -110,6 +114,16 @@ func (p *replay) checkEventsBefore(w *watcher, r *request, missed []model.Trigge
 	if late != nil && !w.diverged {
 		w.diverged = true
 		p.fail("G4", "the watch for %v had not fired before %v", late, r)
+	}
+}
+
+// ignoreWithheld removes a missed event that only a later login admits. A login has no zxid, so the event may arrive at any position.
+func (w *watcher) ignoreWithheld(t model.Trigger) {
+	i := slices.IndexFunc(w.conn.events[w.matched:], func(e watchEvent) bool {
+		return e.zxid == noZxid && e.Type == t.Type && e.Path == t.Path
+	})
+	if i >= 0 {
+		w.conn.events = slices.Delete(w.conn.events, w.matched+i, w.matched+i+1)
 	}
 }
 

@@ -41,7 +41,7 @@ func (t *Tree) Read(c Client, watches *Watches, op messages.OpCode, body []byte)
 	case messages.OpCheckWatches, messages.OpRemoveWatches:
 		result.Code = watches.find(jute.DecodePathMode(&d), op == messages.OpRemoveWatches)
 	case messages.OpSetWatches, messages.OpSetWatches2:
-		result.Missed = watches.restore(t, c, jute.DecodeSetWatches(&d, op))
+		result.Missed = watches.restore(t, jute.DecodeSetWatches(&d, op))
 	default:
 		return Result{}, false
 	}

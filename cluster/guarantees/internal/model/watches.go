@@ -75,14 +75,17 @@ func (w *Watches) find(r jute.PathMode, remove bool) messages.ErrCode {
 	return code
 }
 
-// restore executes setWatches, and returns the events of the changes that the client has missed and may see.
-func (w *Watches) restore(t *Tree, c Client, r jute.SetWatches) (missed []Trigger) {
+// restore executes setWatches, and returns the events of the changes that the client has missed.
+func (w *Watches) restore(t *Tree, r jute.SetWatches) (missed []Trigger) {
 	restore := func(paths []string, kind watchKind, event func(*node) messages.EventType) {
 		for _, path := range paths {
-			if e := event(t.nodes[path]); e == 0 {
+			switch e := event(t.nodes[path]); e {
+			case 0:
 				w.set(path, kind)
-			} else if _, code := t.lookUp(c, path, messages.PermRead); code != messages.ErrNoAuth {
+			case messages.EventNodeDeleted:
 				missed = append(missed, Trigger{Type: e, Path: path})
+			default:
+				missed = append(missed, Trigger{Type: e, Path: path, ACL: t.nodes[path].ACL})
 			}
 		}
 	}
