@@ -8,6 +8,8 @@ import (
 	"runtime/trace"
 	"strconv"
 	"time"
+
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 // profiles returns the handler that Main serves for --pprof. It does not use net/http/pprof, because importing that package would add the
@@ -37,9 +39,9 @@ func profiles() http.Handler {
 // recording returns a handler that records into the response for the number of seconds in the request.
 func recording(start func(io.Writer) error, stop func(), defaultSeconds int) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		seconds, err := strconv.Atoi(r.FormValue("seconds"))
-		if err != nil || seconds <= 0 {
-			seconds = defaultSeconds
+		length, err := notation.DurationIn(r.FormValue("seconds"), time.Second)
+		if err != nil || length <= 0 {
+			length = time.Duration(defaultSeconds) * time.Second
 		}
 		if err := start(w); err != nil {
 			http.Error(w, err.Error(), http.StatusConflict)
@@ -47,7 +49,7 @@ func recording(start func(io.Writer) error, stop func(), defaultSeconds int) htt
 		}
 		defer stop()
 		select {
-		case <-time.After(time.Duration(seconds) * time.Second):
+		case <-time.After(length):
 		case <-r.Context().Done():
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 // KeyKind is the type of a stage's setting.
@@ -107,10 +108,11 @@ func (k *Key) parse(text string) (any, error) {
 	if most == 0 {
 		most = math.MaxInt64 / int64(time.Millisecond)
 	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil && k.Kind == KeyMillis {
-		n, err = wholeMillis(text)
+	parse := notation.Count
+	if k.Kind == KeyMillis {
+		parse = notation.Millis
 	}
+	n, err := parse(text)
 	if err != nil || n < k.Min || n > most {
 		return nil, wrong
 	}
@@ -118,18 +120,6 @@ func (k *Key) parse(text string) (any, error) {
 		return time.Duration(n) * time.Millisecond, nil
 	}
 	return n, nil
-}
-
-// wholeMillis parses a duration with a unit. It allows a space before the unit.
-func wholeMillis(text string) (int64, error) {
-	if number, unit, ok := strings.Cut(text, " "); ok && !strings.ContainsAny(unit, "0123456789") {
-		text = number + unit
-	}
-	d, err := time.ParseDuration(text)
-	if err == nil && d%time.Millisecond != 0 {
-		err = errors.New("not a whole number of milliseconds")
-	}
-	return d.Milliseconds(), err
 }
 
 // Every stage has these two keys.

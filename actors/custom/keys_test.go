@@ -9,6 +9,7 @@ func TestDurationsAcceptUnits(t *testing.T) {
 	key := Key{Name: "wait", Kind: KeyMillis, Min: 1, Max: 120_000}
 	for text, want := range map[string]any{
 		"1500": 1500 * time.Millisecond, "250ms": 250 * time.Millisecond, "1.5s": 1500 * time.Millisecond, "1m30s": 90 * time.Second,
+		"0.001d": 86400 * time.Millisecond, "10.000ms": nil,
 		"5 s": 5 * time.Second, "0s": nil, "-1s": nil, "3m": nil, "1500us": nil, "1.5": nil, "1 5s": nil, "5x": nil, "": nil,
 	} {
 		if got, err := key.parse(text); got != want || (err == nil) != (want != nil) {

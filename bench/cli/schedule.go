@@ -4,12 +4,14 @@ package cli
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 // bindStart adds the flag that starts several generators together.
@@ -45,30 +47,16 @@ func (f *flags) shareKeys(c *cobra.Command) { leftoversOf(c).shared = !f.cfg.Sta
 
 // parseStart parses the value of --start-at, which must be in the future.
 func parseStart(text string, now time.Time) (time.Time, error) {
-	at, ok := parseTime(strings.TrimSpace(text), now)
+	at, err := notation.Time(text, now)
 	switch {
-	case !ok:
+	case errors.Is(err, notation.ErrNotATime):
 		return at, fmt.Errorf("invalid --start-at %q: must be a local time (14:30:00), an RFC 3339 time (%s) or Unix seconds",
 			text, now.Add(time.Minute).UTC().Format(time.RFC3339))
+	case err != nil:
+		return at, fmt.Errorf("invalid --start-at %q: %w", text, err)
 	case !at.After(now):
 		return at, fmt.Errorf("invalid --start-at %q: the time is %v in the past (it is now %s); choose a later time or check this "+
 			"machine's clock", text, now.Sub(at).Round(100*time.Millisecond), now.Format(time.RFC3339))
 	}
 	return at, nil
-}
-
-// parseTime parses an absolute time. A missing date or time zone is taken from now.
-func parseTime(text string, now time.Time) (at time.Time, ok bool) {
-	const maxUnixSeconds = 1e10 // a larger number is probably in milliseconds
-	if seconds, err := strconv.ParseFloat(strings.TrimPrefix(text, "@"), 64); err == nil {
-		return time.UnixMilli(int64(seconds * 1e3)), seconds >= 0 && seconds < maxUnixSeconds
-	}
-	for _, full := range []string{strings.Replace(text, " ", "T", 1), now.Format(time.DateOnly) + "T" + text} {
-		for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-			if at, err := time.ParseInLocation(layout, full, now.Location()); err == nil {
-				return at, true
-			}
-		}
-	}
-	return time.Time{}, false
 }

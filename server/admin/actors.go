@@ -3,9 +3,9 @@ package admin
 import (
 	"errors"
 	"net/http"
-	"strconv"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
@@ -24,8 +24,8 @@ func (a *Server) requestedActors(r *http.Request) (*status.Actors, error) {
 	if !query.Has("last_ms") {
 		return a.status.ActorsOf(r.Context(), query.Get("member"))
 	}
-	ms, err := strconv.ParseUint(query.Get("last_ms"), 10, 40)
-	if err != nil || query.Has("member") {
+	ms, err := notation.Millis(query.Get("last_ms"))
+	if err != nil || ms < 0 || ms >= 1<<40 || query.Has("member") {
 		return nil, errors.New(`parameter "last_ms" must be a number of milliseconds, and cannot be combined with "member"`)
 	}
 	return a.status.RecentActors(r.Context(), time.Duration(ms)*time.Millisecond)

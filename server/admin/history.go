@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/history"
 	"github.com/troupekeeper/troupe/server/internal/feature"
@@ -99,8 +100,8 @@ func historyQuery(r *http.Request) (q history.Query, err error) {
 		}
 	}
 	if text := v.Get("since_ms"); text != "" {
-		if q.SinceMs, err = strconv.ParseInt(text, 10, 64); err != nil {
-			return q, fmt.Errorf("since_ms: %q is not a Unix time in milliseconds", text)
+		if q.SinceMs, err = notation.UnixMilli(text, time.Local); err != nil {
+			return q, fmt.Errorf("invalid since_ms %q: %w", text, err)
 		}
 	}
 	if text := v.Get("since"); text != "" {

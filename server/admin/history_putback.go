@@ -10,11 +10,11 @@ import (
 	"net/http"
 	"path"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -212,7 +212,9 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 		when.Zxid, err = parseZxid("at_zxid", text)
 	} else if text := v.Get("at_ms"); text != "" {
 		var ms int64
-		ms, err = strconv.ParseInt(text, 10, 64)
+		if ms, err = notation.UnixMilli(text, time.Local); err != nil {
+			err = fmt.Errorf("invalid at_ms %q: %w", text, err)
+		}
 		when.Time = time.UnixMilli(ms)
 	} else {
 		return a.receivedTree(r.Context(), pacedUpload(w, r))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/internal/feature"
@@ -63,8 +64,7 @@ func (a *Server) safeToStopRoute(w http.ResponseWriter, r *http.Request) {
 	id, err := a.memberOf(r.URL.Query())
 	var wait time.Duration
 	if text := r.URL.Query().Get("wait"); text != "" && err == nil {
-		seconds, bad := strconv.ParseFloat(text, 64)
-		if wait = time.Duration(seconds * float64(time.Second)); bad != nil || wait < 0 || wait > maxStopWait {
+		if wait, err = notation.DurationIn(text, time.Second); err != nil || wait < 0 || wait > maxStopWait {
 			err = fmt.Errorf("invalid wait=%q: must be between 0 and %v seconds", text, maxStopWait.Seconds())
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/errcode"
@@ -88,8 +89,8 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 // point in time instead of from a backup in the request body.
 func parseRestorePoint(query url.Values, q *restore.Request) (err error) {
 	if text := query.Get("at_ms"); text != "" {
-		if q.AtMs, err = strconv.ParseInt(text, 10, 64); err != nil || q.AtMs <= 0 {
-			return fmt.Errorf("invalid at_ms %q: must be a Unix time in milliseconds", text)
+		if q.AtMs, err = notation.UnixMilli(text, time.Local); err != nil || q.AtMs <= 0 {
+			return fmt.Errorf("invalid at_ms %q: must be a Unix time in milliseconds, or a time such as 2026-01-31T03:12:00Z", text)
 		}
 	}
 	if text := query.Get("at_zxid"); text != "" {

@@ -101,7 +101,7 @@ type unixMillis int64
 
 // String formats the time in UTC.
 func (m unixMillis) String() string {
-	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02 15:04:05.000")
+	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02 15:04:05.000Z")
 }
 
 func owner(session int64) string {

@@ -23,6 +23,7 @@ func TestBackupKeys(t *testing.T) {
 	}
 	for _, keys := range []map[string]string{
 		{"backup.every": "24:00"}, {"backup.every": "10s"}, {"backup.every": "d"}, {"backup.every": "5"}, {"backup.keep": "0"},
+		{"backup.keep": "6m"}, {"backup.keep": "6M"}, {"backup.keep": "6m2d"}, {"backup.keep": "1.000"},
 		{"backup.keep": "-3d"}, {"backup.keep": "all"}, {"backup.dir": "gs://bucket/troupe"}, {"backup.dir": "s3://"},
 	} {
 		if _, _, err := Load("", nil, keys); err == nil {

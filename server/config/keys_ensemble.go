@@ -57,11 +57,12 @@ var ensembleTimingGroup = &keyGroup{
 			func(c *Config) any { return &c.Ensemble.HoldClients },
 			"Maximum time in milliseconds for which clients stay connected while this server has no leader. A client with a short session "+
 				"timeout is disconnected earlier. 0 disconnects all clients at once, as ZooKeeper does, and also when the leader has had no "+
-				"quorum for `failover.leaderTimeout`.").ours(),
+				"quorum for `failover.leaderTimeout`. A unit is allowed, as in 5s.").ours().withUnits(),
 		keyMeasure("failover.leaderTimeout", fmt.Sprint(stage.DefaultLeaderTimeout.Milliseconds()), unitMillis, 100,
 			func(c *Config) any { return &c.Ensemble.LeaderTimeout },
 			"Time in milliseconds after which a silent leader is replaced, if a quorum has lost it. False alarms raise it for a while. 0 waits "+
-				"for `syncLimit`, as ZooKeeper does. `syncLimit` also applies if it is shorter.").orOff().ours(),
+				"for `syncLimit`, as ZooKeeper does. `syncLimit` also applies if it is shorter. A unit is allowed, as in 2s.").
+			orOff().ours().withUnits(),
 		keyList("leader.prefer", "", func(c *Config) any { return &c.Ensemble.LeaderPrefer },
 			"The members that should lead, in any order: server ids, or the hosts in their own server lines. A host name's first labels "+
 				"suffice, such as the name of a pod. A leader that is not preferred transfers the leadership to a preferred voter that has "+

@@ -29,7 +29,7 @@ var joinGroup = &keyGroup{
 			"Time in seconds after which the leader removes an unreachable member. Members are removed one at a time, and only while a quorum is "+
 				"in sync. A voter is removed only if that reduces the quorum size and at least max(3, bootstrapExpect) voters remain. 0 disables "+
 				"automatic removal. With less than syncLimit, a removed member may not notice its absence, and then rejoins only at its next "+
-				"start.").ours().means("0, or 600 if `join` is used in Kubernetes"),
+				"start. A unit is allowed, as in 7d.").ours().withUnits().means("0, or 600 if `join` is used in Kubernetes"),
 		keyBool("members.leaveAtStop", "false", func(c *Config) any { return &c.Join.LeaveAtStop },
 			"Makes a server remove itself from the ensemble at shutdown if the other voters would otherwise lose their quorum. It never removes "+
 				"another member. The server stays in the ensemble if fewer than max(3, bootstrapExpect) voters would remain.").ours(),

@@ -2,9 +2,11 @@ package config
 
 import (
 	"errors"
-	"strconv"
+	"math"
+	"regexp"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
@@ -29,17 +31,17 @@ type Retention struct {
 	Age   time.Duration // 0 means that Count applies
 }
 
-const (
-	minBackupInterval = time.Minute
-	day               = 24 * time.Hour
-)
+const minBackupInterval = time.Minute
+
+// minutesOrMonths matches the unit m, which means months in the retention of other backup tools.
+var minutesOrMonths = regexp.MustCompile(`(?i)m([^a-z]|$)`)
 
 // Schedule parses Every.
 func (b Backup) Schedule() (Schedule, error) {
 	if t, err := time.Parse("15:04", b.Every); err == nil {
 		return Schedule{At: time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute}, nil
 	}
-	d, err := parseAge(b.Every)
+	d, err := notation.Duration(b.Every)
 	if err != nil || d < minBackupInterval {
 		return Schedule{}, errors.New("allowed: an interval of at least 1m, such as 30m, 6h or 1d, or a time of day from 00:00 to 23:59")
 	}
@@ -48,23 +50,17 @@ func (b Backup) Schedule() (Schedule, error) {
 
 // Retention parses Keep.
 func (b Backup) Retention() (Retention, error) {
-	if n, err := strconv.Atoi(b.Keep); err == nil && n > 0 {
-		return Retention{Count: n}, nil
+	if n, err := notation.Count(b.Keep); err == nil && n > 0 && n <= math.MaxInt {
+		return Retention{Count: int(n)}, nil
 	}
-	d, err := parseAge(b.Keep)
+	if minutesOrMonths.MatchString(b.Keep) {
+		return Retention{}, errors.New("the unit m is ambiguous here: write an age in hours or days, such as 180d for six months")
+	}
+	d, err := notation.Duration(b.Keep)
 	if err != nil || d <= 0 {
 		return Retention{}, errors.New("allowed: a number of backups (at least 1), or an age such as 12h or 30d")
 	}
 	return Retention{Age: d}, nil
-}
-
-// parseAge parses a Go duration or a number of days such as 30d.
-func parseAge(text string) (time.Duration, error) {
-	if n := len(text); n > 1 && text[n-1] == 'd' {
-		days, err := strconv.ParseUint(text[:n-1], 10, 16)
-		return time.Duration(days) * day, err
-	}
-	return time.ParseDuration(text)
 }
 
 func (l *loader) validateBackup() {

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 // valueKind is the form of a value.
@@ -113,19 +115,13 @@ func (k *keyRow) setWhole(target any, value string) error {
 		}
 		return nil
 	}
-	if d, ok := parseInterval(value); ok && k.suffixed {
-		if p, ok := target.(*time.Duration); ok {
-			*p = d
-		}
-		return nil
-	}
 	n, err := parseWhole(value)
+	if err != nil && k.suffixed {
+		return k.setDuration(target, value)
+	}
 	if err != nil {
 		if errors.Is(err, strconv.ErrRange) {
 			return errors.New("out of range; allowed: " + k.rangeText())
-		}
-		if k.suffixed {
-			return errors.New("not a duration; allowed: " + k.rangeText() + ", or an integer followed by ms, s, m, h or d")
 		}
 		return errors.New("not an integer; allowed: " + k.rangeText())
 	}
@@ -147,6 +143,27 @@ func (k *keyRow) setWhole(target any, value string) error {
 	return nil
 }
 
+// setDuration sets a duration that is written with a unit.
+func (k *keyRow) setDuration(target any, value string) error {
+	if !k.own {
+		value = strings.ToLower(value) // in ZooKeeper, M means minutes
+	}
+	d, err := notation.Duration(value)
+	if err != nil || (!k.own && strings.Contains(value, ".")) { // ZooKeeper accepts no fraction
+		return errors.New("not an integer, or a duration such as 30s or 7d; allowed: " + k.rangeText())
+	}
+	if k.low != nil {
+		d = max(d, 0)
+	}
+	if n := int64(d) / k.unit.scale; d < 0 || ((n < k.min || n > k.max) && (d != 0 || !k.orZero)) {
+		return errors.New("out of range; allowed: " + k.rangeText())
+	}
+	if p, ok := target.(*time.Duration); ok {
+		*p = d
+	}
+	return nil
+}
+
 // parseWhole takes decimal numbers with an optional sign, and hexadecimal ones as Java's system properties do.
 func parseWhole(value string) (int64, error) {
 	if strings.HasPrefix(value, "0x") || strings.HasPrefix(value, "0X") {
@@ -157,17 +174,6 @@ func parseWhole(value string) (int64, error) {
 
 // intervalUnits are the suffixes of ZooKeeper 3.10's durations, from the longest unit to the shortest.
 var intervalUnits = []valueUnit{{"d", 24 * unitHours.scale}, {"h", unitHours.scale}, {"m", int64(time.Minute)}, unitSeconds, unitMillis}
-
-// parseInterval parses an integer followed by a unit in either case. A negative duration becomes 0, since both mean "disabled".
-func parseInterval(value string) (time.Duration, bool) {
-	for _, unit := range intervalUnits {
-		number, found := strings.CutSuffix(strings.ToLower(value), unit.name)
-		if n, err := strconv.ParseInt(number, 10, 32); found && err == nil {
-			return time.Duration(min(max(n, 0), math.MaxInt64/unit.scale) * unit.scale), true
-		}
-	}
-	return 0, false
-}
 
 // formatInterval returns d in the longest unit that divides it.
 func formatInterval(d time.Duration) string {

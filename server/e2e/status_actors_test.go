@@ -139,7 +139,7 @@ func TestRecentActorsOmitAnEarlierLoad(t *testing.T) {
 		writes("?last_ms=0")
 		return writes("?last_ms=0") == 0 && writes("") > 0
 	})
-	for _, query := range []string{"?last_ms=-1", "?last_ms=1s", "?last_ms=1&member=0"} {
+	for _, query := range []string{"?last_ms=-1", "?last_ms=1x", "?last_ms=1&member=0"} {
 		if r := m.HTTP(http.MethodGet, "/actors"+query, ""); r.Status != http.StatusBadRequest {
 			t.Errorf("%s: %+v", query, r)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -89,14 +90,7 @@ func Size(text string) (int, error) {
 
 // Age parses a duration, such as 90s, 15m, 6h or 30d.
 func Age(text string) (time.Duration, error) {
-	const day = 24 * time.Hour
-	var d time.Duration
-	days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16)
-	if !strings.HasSuffix(text, "d") {
-		d, err = time.ParseDuration(text)
-	} else {
-		d = time.Duration(days) * day
-	}
+	d, err := notation.Duration(text)
 	if err != nil || d <= 0 {
 		return 0, fmt.Errorf("invalid age %q: use a number with the suffix s, m, h or d (seconds, minutes, hours, days), such as 15m", text)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/config"
@@ -77,7 +78,7 @@ func Add(set *pflag.FlagSet) *Flags {
 	set.StringVar(&f.pprof, "pprof", "", "serve Go pprof profiles at this address, for example 127.0.0.1:6060")
 	set.StringVar(&f.Restore, "restore", "",
 		"initialize the data from this backup, backup directory or s3:// URL; use it on every member of a new ensemble, at the first start only")
-	set.Func("restore-at", "with --restore DIRECTORY: the `point` to restore instead of the newest state, as a zxid or an RFC 3339 time",
+	set.Func("restore-at", "with --restore DIRECTORY: the `point` to restore instead of the newest state, as a zxid or a time with its zone",
 		f.setRestoreAt)
 	set.Func("restore-ensemble", "with --restore DIRECTORY: the `id` of the ensemble to restore, if several share the directory",
 		func(text string) (err error) {
@@ -93,9 +94,12 @@ func (f *Flags) setRestoreAt(text string) error {
 		f.RestoreAt = archive.When{Zxid: messages.Zxid(zxid)}
 		return nil
 	}
-	at, err := time.Parse(time.RFC3339, text)
+	at, err := notation.Instant(text, time.Local)
+	if errors.Is(err, notation.ErrNotATime) {
+		return errors.New("expected a zxid such as 0x100000005, or a time with its zone, such as 2026-01-31T03:12:00Z")
+	}
 	if err != nil {
-		return errors.New("expected a zxid such as 0x100000005, or a time such as 2026-01-31T03:12:00Z")
+		return err
 	}
 	f.RestoreAt = archive.When{Time: at}
 	return nil

@@ -36,3 +36,13 @@ func TestErrorsNameOnlyFlagsThatExist(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreAtNeedsAZone(t *testing.T) {
+	for text, valid := range map[string]bool{
+		"2026-01-31 03:12:00 UTC": true, "20260131T031200Z": true, "2026-01-31 03:12:00": false, "7d": false, "4294967301": false,
+	} {
+		if err := new(Flags).setRestoreAt(text); (err == nil) != valid {
+			t.Errorf("%q: got %v", text, err)
+		}
+	}
+}

@@ -14,7 +14,7 @@ func FuzzParseLimits(f *testing.F) {
 	f.Add("# x\na = 5, 10\n*=0.5\r\nb=0")
 	f.Add("a=NaN")
 	f.Fuzz(func(t *testing.T, text string) {
-		limits, _, _ := tokenbucket.ParseTable(text, nil)
+		limits, _ := tokenbucket.ParseTable(text, nil)
 		for name, l := range limits {
 			if usable := l.Rate >= 0 && l.Rate <= 1e9 && l.Burst > 0 && l.Burst <= 1e9; !usable {
 				t.Errorf("%q has the limit %+v", name, l)

@@ -39,20 +39,24 @@ func RateLimit() custom.Spec {
 			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Whether to limit only writes."},
 			{Name: "node", Kind: custom.KeyPath, Default: "", Protect: custom.ProtectNode,
 				Help: "A znode with lines of name=rate or name=rate,burst. The name * matches all other tenants. Changes apply within a second. " +
-					"Invalid lines keep the previous limits. With stored users, only admins may change an open znode."},
+					"A write with an invalid or ambiguous line, such as a=10,000, is rejected. " +
+					"With stored users, only admins may change an open znode."},
 		},
 		Filter: rateLimitFilter,
 		New:    func(env *custom.Env) (custom.Stage, error) { return newRateLimit(env) },
 	}
 }
 
-// rateLimitFilter selects the requests that can count toward a tenant's rate.
+// rateLimitFilter selects the requests that can count toward a tenant's rate, or change the limits.
 func rateLimitFilter(s custom.Settings) (f custom.Filter) {
 	if s.Bool("writes") {
 		f.Ops = custom.WriteOps()
 	}
 	if s.Text("by") == "path" {
 		f.Paths = []string{s.Text("prefix")}
+		if node := s.Text("node"); node != "" {
+			f.Paths = append(f.Paths, node)
+		}
 	}
 	return f
 }
@@ -105,9 +109,33 @@ func newRateLimit(env *custom.Env) (*rateLimit, error) {
 func (r *rateLimit) Handle(batch []custom.Item) []custom.Item {
 	now := r.env.Clock.MonoUs()
 	for i := range batch {
-		r.kept = append(r.kept, waiting{batch[i], r.tenants(&batch[i]), now + r.wait})
+		var tenants []string
+		if err := r.checkLimits(&batch[i]); err != nil {
+			batch[i].Reject(messages.ErrBadArguments, err.Error())
+		} else {
+			tenants = r.tenants(&batch[i])
+		}
+		r.kept = append(r.kept, waiting{batch[i], tenants, now + r.wait})
 	}
 	return r.pass(now)
+}
+
+// checkLimits returns an error if a request stores an invalid line in the node with the limits. The limit that such a line replaces would
+// last only until a restart.
+func (r *rateLimit) checkLimits(i *custom.Item) error {
+	writesNode := func(a custom.Access) bool { return a.Path == r.node }
+	if r.node == "" || !i.Op().IsWrite() || !slices.ContainsFunc(i.Accesses(), writesNode) {
+		return nil
+	}
+	for _, c := range i.Changes() {
+		if c.Path != r.node || c.Sequential {
+			continue
+		}
+		if _, err := tokenbucket.ParseTable(string(messages.DecodeText(c.Data)), nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // pass lets go what its tenant has a token for, and what has waited too long; a session's requests stay in their order.
@@ -284,9 +312,9 @@ func (r *rateLimit) readNode() {
 		return
 	}
 	r.seen = zxid
-	limits, invalid, _ := tokenbucket.ParseTable(text, r.limits)
-	if invalid > 0 {
-		r.env.Log.Warn().Str("path", r.node).Msgf("invalid rate limits in the znode, first in line %d; such lines keep previous limits", invalid)
+	limits, err := tokenbucket.ParseTable(text, r.limits)
+	if err != nil {
+		r.env.Log.Warn().Err(err).Str("path", r.node).Msg("invalid rate limits in the znode; limits that no valid line replaces are kept")
 	}
 	r.limits = limits
 	clear(r.buckets)

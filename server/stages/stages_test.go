@@ -83,6 +83,23 @@ func TestRateLimitByPath(t *testing.T) {
 	}
 }
 
+func TestRateLimitRejectsInvalidLimits(t *testing.T) {
+	for _, by := range []string{"path", "client"} {
+		settings := map[string]string{"by": by, "prefix": "/tenants", "node": "/limits"}
+		c := stagetest.New(t, stagetest.Options{Settings: settings}, stages.RateLimit()).Connect()
+		if code := c.Create("/limits", "a=10,000"); code != messages.ErrBadArguments {
+			t.Errorf("by %s: an ambiguous rate gives %v", by, code)
+		}
+		valid := c.Create("/limits", "a=10000")
+		if other := c.Create("/limits/note", "a"); valid != messages.ErrOK || other != messages.ErrOK {
+			t.Errorf("by %s: a valid rate gives %v, and another node %v", by, valid, other)
+		}
+		if code := c.Set("/limits", "red=5 blue: 6"); code != messages.ErrBadArguments {
+			t.Errorf("by %s: an invalid line gives %v", by, code)
+		}
+	}
+}
+
 // What is beyond the rate waits for its turn, and its session with it; others don't.
 func TestRateLimitWaits(t *testing.T) {
 	s := stagetest.New(t, stagetest.Options{Settings: map[string]string{"rate": "10", "burst": "1", "wait": "1000"}}, stages.RateLimit())

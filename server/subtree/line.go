@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 // An export is a text file with one JSON object per line: a header, the nodes with parents before their children, and an end line whose
@@ -250,9 +251,6 @@ type timestamp int64
 
 const timeLayout = "2006-01-02T15:04:05.000Z"
 
-// acceptedTimeLayouts are the layouts accepted on import, including those that other programs may convert a time to.
-var acceptedTimeLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05Z0700"}
-
 // maxTimestamp is the end of the year 9999, the last time that timeLayout can represent.
 const maxTimestamp = 253402300799999
 
@@ -270,14 +268,8 @@ func (m *timestamp) UnmarshalJSON(text []byte) error {
 		*m = timestamp(n)
 		return nil
 	}
-	var t time.Time
-	err := errors.New("not a string")
-	for _, form := range acceptedTimeLayouts {
-		if t, err = time.Parse(`"`+form+`"`, string(text)); err == nil {
-			break
-		}
-	}
-	if err != nil {
+	t, err := notation.Instant(strings.Trim(string(text), `"`), time.UTC)
+	if err != nil || text[0] != '"' {
 		return fmt.Errorf("ctime, mtime or time: %s is not a valid time: expected a time such as %s, or milliseconds since "+
 			"1970", text, timeLayout)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 // Filter selects the requests that meet all of its conditions. The zero value selects every request.
@@ -49,7 +50,7 @@ func ParseFilter(query url.Values) (f Filter, err error) {
 	if f.Errors, err = strconv.ParseBool(cmp.Or(query.Get("errors"), "false")); err != nil {
 		return f, fmt.Errorf("invalid errors %q: use true or false", query.Get("errors"))
 	}
-	if f.Slower, err = time.ParseDuration(cmp.Or(query.Get("slower"), "0")); err != nil || f.Slower < 0 {
+	if f.Slower, err = notation.Duration(cmp.Or(query.Get("slower"), "0")); err != nil || f.Slower < 0 {
 		return f, fmt.Errorf("invalid slower %q: use a duration such as 50ms", query.Get("slower"))
 	}
 	return f, nil

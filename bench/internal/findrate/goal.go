@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 const (
@@ -36,7 +37,7 @@ func ParseGoal(text string) (Goal, error) {
 	if m == nil {
 		return invalid("must be one percentile and a duration with its unit, such as p99=5ms, p99.9=20ms, median=500us or max=1s")
 	}
-	latency, err := time.ParseDuration(m[2] + m[3])
+	latency, err := notation.Duration(m[2] + m[3])
 	if err != nil || latency < time.Microsecond || latency >= figure.LatencyMax {
 		return invalid(fmt.Sprintf("the latency must be at least 1us and below %v, as in p99=5ms", figure.LatencyMax))
 	}

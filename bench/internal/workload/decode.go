@@ -18,6 +18,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 var (
@@ -300,12 +301,12 @@ func (d *decoder) name(n *yaml.Node, what string) string {
 }
 
 func (d *decoder) integerOf(n *yaml.Node, key string, low, high int) int {
-	v, err := ParseInt(n.Value)
-	if err != nil || v < low || v > high {
+	v, err := notation.Count(n.Value)
+	if err != nil || v < int64(low) || v > int64(high) {
 		d.invalid(n, key, fmt.Sprintf("an integer from %d to %d", low, high))
 		return low
 	}
-	return v
+	return int(v)
 }
 
 func (f fields) integer(key string, absent, low, high int) int {
@@ -324,7 +325,7 @@ func (d *decoder) scaled(count int) int {
 }
 
 func (d *decoder) numberOf(n *yaml.Node, key string, low, high float64) float64 {
-	v, err := ParseNumber(n.Value)
+	v, err := notation.Number(n.Value)
 	if err != nil || v < low || v > high {
 		d.invalid(n, key, fmt.Sprintf("a number from %v to %.0f", low, high))
 		return low
@@ -336,7 +337,7 @@ func (f fields) duration(key string, low, high time.Duration) time.Duration {
 	if !f.has(key) {
 		return 0
 	}
-	v, err := ParseDuration(f.values[key].Value)
+	v, err := notation.Duration(f.values[key].Value)
 	if err != nil || v < low || v > high {
 		f.invalid(f.values[key], key, fmt.Sprintf("a duration with a unit, such as 250ms or 10s, from %v to %.0fh", low, high.Hours()))
 		return low

@@ -15,6 +15,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
 // threshold is one limit on a result.
@@ -86,7 +87,7 @@ func (f fields) limit(t threshold) threshold {
 	case t.metric == "max":
 		t.percent = 100
 	case percentilePattern.MatchString(t.metric):
-		if t.percent, _ = ParseNumber(t.metric[1:]); t.percent <= 0 || t.percent > 100 {
+		if t.percent, _ = strconv.ParseFloat(t.metric[1:], 64); t.percent <= 0 || t.percent > 100 {
 			f.fail(n, "invalid percentile %s: must be above p0 and at most p100, such as p95 or p99.9", t.metric)
 		}
 	}
@@ -95,7 +96,7 @@ func (f fields) limit(t threshold) threshold {
 		t.limit = f.numberOf(n, t.metric, minRate, 1e12)
 	case metricErrors:
 		text, percent := strings.CutSuffix(n.Value, "%")
-		v, err := ParseNumber(strings.TrimSpace(text))
+		v, err := notation.Number(strings.TrimSpace(text))
 		if t.limit = v; percent {
 			t.limit /= 100
 		}

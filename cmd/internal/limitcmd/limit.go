@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
@@ -118,8 +117,6 @@ func newAdd() *cobra.Command {
 	add := change{Action: "add"}
 	add.addSelector(c)
 	c.Flags().Float64Var(&add.Rate, "rate", 0, "allow `N` requests per second on each member, for all selected clients together")
-	rate := &writtenValue{Value: c.Flags().Lookup("rate").Value}
-	c.Flags().Lookup("rate").Value = rate
 	c.Flags().BoolVar(&add.Block, "block", false, "hold the selected requests until the limit ends; sessions stay alive")
 	c.Flags().BoolVar(&add.KeepAlive, "keep-alive", false,
 		"keep waiting clients connected with ping replies that they have not requested; unsafe for Rust's clients")
@@ -135,9 +132,6 @@ func newAdd() *cobra.Command {
 			return usage("invalid --rate: use a positive number of requests per second, or --block")
 		case cmd.Flags().Changed("for") && add.ForMs <= 0:
 			return usage("invalid --for: use a positive duration, such as 30m or 1h")
-		}
-		if _, decimals, _ := strings.Cut(rate.text, "."); len(decimals) == 3 && add.Rate >= 1 {
-			cmd.PrintErrln("note: the point in --rate is a decimal point; if it is meant to separate thousands, remove it")
 		}
 		done, until := "limited "+add.selector()+" to "+add.rate()+" on each member", "until `troupe limit remove`"
 		if add.Block {
@@ -241,16 +235,4 @@ func request(cmd *cobra.Command, f *operate.Flags, method string, body []byte) (
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", messages.Printable(warning))
 	}
 	return r, err
-}
-
-// writtenValue is a flag's value that remembers its text.
-type writtenValue struct {
-	pflag.Value
-	text string
-}
-
-// Set implements pflag.Value.
-func (v *writtenValue) Set(text string) error {
-	v.text = text
-	return v.Value.Set(text)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/connect"
 )
@@ -197,14 +199,11 @@ func (m *milliseconds) String() string {
 
 // Set implements pflag.Value.
 func (m *milliseconds) Set(text string) error {
-	d, err := time.ParseDuration(text)
-	if n, numErr := strconv.ParseInt(text, 10, 32); numErr == nil {
-		d, err = time.Duration(n)*time.Millisecond, nil
+	ms, err := notation.Millis(text)
+	if err != nil || ms < 1 || ms > math.MaxInt32 {
+		return fmt.Errorf("invalid duration %q: expected milliseconds or a duration such as 10s, at least 1 ms and at most 24d", text)
 	}
-	if err != nil || d < time.Millisecond {
-		return fmt.Errorf("invalid duration %q: expected milliseconds or a duration such as 10s, at least 1 ms", text)
-	}
-	*m = milliseconds(d)
+	*m = milliseconds(time.Duration(ms) * time.Millisecond)
 	return nil
 }
 

@@ -34,6 +34,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/roll"
 	"github.com/troupekeeper/troupe/cmd/troupe/status"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation/numflag"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/output"
 	"github.com/troupekeeper/troupe/server/serveargs"
@@ -99,7 +100,17 @@ func (p Program) newRoot() *cobra.Command {
 	addHelp(root, manual{p.Manual})
 	root.SetHelpCommandGroupID("Reference")
 	root.SetCompletionCommandGroupID("Reference")
+	useNotation(root)
 	return root
+}
+
+// useNotation gives the counts and durations in the flags of c and of all commands below it the same syntax.
+func useNotation(c *cobra.Command) {
+	c.Flags().VisitAll(numflag.UseNotation)
+	c.PersistentFlags().VisitAll(numflag.UseNotation)
+	for _, below := range c.Commands() {
+		useNotation(below)
+	}
 }
 
 func execute(root *cobra.Command, args []string) error {

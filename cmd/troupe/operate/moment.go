@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -10,13 +11,11 @@ import (
 	_ "time/tzdata" // the container image has no time zone files
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 )
 
-// dateLayouts are the accepted time formats, in addition to a time of day within the last 24 hours.
-var dateLayouts = []string{"2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02", time.RFC3339}
-
-// Moment parses a point in time: 2h (ago), 03:12, "2026-01-31 03:12", or a zxid such as 0x100000005. It returns either a time or a
-// zxid.
+// Moment parses a point in the past: a duration ago such as 2h, a time as in notation.Past, or a zxid such as 0x100000005. It returns
+// either a time or a zxid.
 func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid, err error) {
 	if strings.HasPrefix(text, "0x") {
 		n, err := strconv.ParseUint(text, 0, 64)
@@ -24,34 +23,27 @@ func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid,
 			return at, messages.Zxid(n), nil
 		}
 	}
-	if d, err := time.ParseDuration(text); err == nil && d > 0 {
+	if d, err := notation.Duration(text); err == nil && d > 0 {
 		return now.Add(-d), 0, nil
 	}
-	for _, form := range []string{"15:04", "15:04:05"} {
-		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
-			at = time.Date(now.Year(), now.Month(), now.Day(), t.Hour(), t.Minute(), t.Second(), 0, now.Location())
-			if at.After(now) {
-				at = at.AddDate(0, 0, -1)
-			}
-			return at, 0, checkZone(flag, now)
-		}
+	at, err = notation.Past(text, now)
+	if errors.Is(err, notation.ErrNotATime) {
+		return at, 0, UsageError{Err: fmt.Errorf("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as 2h "+
+			"or 7d, or a zxid such as 0x100000005", flag, text)}
 	}
-	for _, form := range dateLayouts {
-		t, err := time.ParseInLocation(form, text, now.Location())
-		if err != nil {
-			continue
-		}
-		if err := checkZone(flag, now); err != nil && form != time.RFC3339 {
+	if _, notInstant := notation.Instant(text, time.UTC); notInstant != nil {
+		if err := checkZone(flag, now); err != nil {
 			return at, 0, err
 		}
-		if t.After(now) {
-			return at, 0, UsageError{Err: fmt.Errorf("%s %q is in the future: the current time is %s",
-				flag, text, now.Format("2006-01-02 15:04:05 MST"))}
-		}
-		return t, 0, nil
 	}
-	return at, 0, UsageError{Err: fmt.Errorf("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as 2h, "+
-		"or a zxid such as 0x100000005", flag, text)}
+	switch {
+	case err != nil:
+		return at, 0, UsageError{Err: fmt.Errorf("%s %q: %w", flag, text, err)}
+	case at.After(now):
+		return at, 0, UsageError{Err: fmt.Errorf("%s %q is in the future: the current time is %s",
+			flag, text, now.Format("2006-01-02 15:04:05 MST"))}
+	}
+	return at, 0, nil
 }
 
 // utcName matches spellings of UTC that the time zone database may lack, such as UTC0.

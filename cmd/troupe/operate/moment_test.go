@@ -16,11 +16,13 @@ func TestMoment(t *testing.T) {
 	t.Setenv("TZ", "")
 	now := time.Date(2026, 5, 4, 10, 30, 0, 0, time.UTC)
 	for text, want := range map[string]time.Time{
-		"2h":                   now.Add(-2 * time.Hour),
-		"03:12":                time.Date(2026, 5, 4, 3, 12, 0, 0, time.UTC),
-		"23:12:05":             time.Date(2026, 5, 3, 23, 12, 5, 0, time.UTC), // yesterday
-		"2026-01-31 03:12":     time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
-		"2026-01-31T03:12:00Z": time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
+		"2h":                      now.Add(-2 * time.Hour),
+		"7d":                      now.AddDate(0, 0, -7),
+		"2026-01-31 03:12:00 UTC": time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
+		"03:12":                   time.Date(2026, 5, 4, 3, 12, 0, 0, time.UTC),
+		"23:12:05":                time.Date(2026, 5, 3, 23, 12, 5, 0, time.UTC), // yesterday
+		"2026-01-31 03:12":        time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
+		"2026-01-31T03:12:00Z":    time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
 	} {
 		if at, zxid, err := operate.Moment("--at", text, now); !at.Equal(want) || zxid != 0 || err != nil {
 			t.Errorf("%s: %v %v %v", text, at, zxid, err)
@@ -29,7 +31,7 @@ func TestMoment(t *testing.T) {
 	if at, zxid, err := operate.Moment("--at", "0x100000005", now); !at.IsZero() || zxid != messages.MakeZxid(1, 5) || err != nil {
 		t.Errorf("a zxid: %v %v %v", at, zxid, err)
 	}
-	for _, text := range []string{"", "-2h", "25:00", "yesterday", "0x", "0x0", "2026-05-04 10:31", "2027-01-01"} {
+	for _, text := range []string{"", "-2h", "25:00", "yesterday", "0x", "0x0", "2026-05-04 10:31", "2027-01-01", "2026-01-31 03:12:00 PST"} {
 		if _, _, err := operate.Moment("--at", text, now); err == nil {
 			t.Errorf("%q is a moment", text)
 		}

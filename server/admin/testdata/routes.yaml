@@ -41,7 +41,7 @@
         repeatedly lost the same leader, counts again after twice that time.
       parameters:
         member: check the member with this id instead
-        wait: wait up to this many seconds, at most 50, until stopping is safe
+        wait: wait up to this long (seconds, or with a unit), at most 50s, until stopping is safe
         verbose: no effect, because a failure always has its reason
     GET /healthz: {help: "200 while the server serves clients, even if only for reads."}
 
@@ -170,7 +170,7 @@
         <<: &restore
           name: use this backup in `backup.dir` instead
           at_zxid: without a body, restore the state at this zxid
-          at_ms: without a body, restore the state at this Unix time in milliseconds
+          at_ms: without a body, restore the state at this time (Unix milliseconds, or with a zone)
           dry_run: only report what would change
         keep_users: keep the current users and limits on clients
         progress: stream the leader's reports as JSON lines
@@ -184,7 +184,7 @@
         all: include its descendants
         limit: the number of changes, by default 50 and at most 10,000
         since: start at this zxid
-        since_ms: start at this Unix time in milliseconds
+        since_ms: start at this time (Unix milliseconds, or with a zone)
     GET /history/value:
       help: The raw data that a node had immediately after a transaction.
       parameters: {path: the node (required), zxid: the transaction (required)}

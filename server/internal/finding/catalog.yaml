@@ -474,12 +474,12 @@
         - code: rate_limit_invalid
           text: a rate limit is invalid
           next: troupe help configuration-stages
-    - meaning: "*Note.* A limit of `10,000` means 10."
+    - meaning: "*Note.* A quota of `10,000` means 10."
       fix: Write `10000`.
       kinds:
         - code: thousands_separator
-          text: a limit seems to have a thousands separator
-          next: troupe help configuration-stages
+          text: a quota has a thousands separator
+          next: troupe cli find /zookeeper/quota -name zookeeper_limits
     - meaning: A member cannot decode the stored limits or users.
       fix: Upgrade it, or restore a backup.
       kinds:

@@ -164,14 +164,8 @@ func nodeFindings(env *command.Environment) (all []feature.Finding) {
 			}
 		}
 	})
-	_, invalid, grouped := tokenbucket.ParseTable(rates, nil)
-	if invalid > 0 {
-		all = append(all, feature.Finding{Code: "rate_limit_invalid", Degraded: true, Text: fmt.Sprintf("line %d of the rate limits "+
-			"(stage.ratelimit.node) is invalid, so a restart drops its limit: write name=rate or name=rate,burst, from 0 to 1e9", invalid)})
-	}
-	if grouped > 0 {
-		all = append(all, feature.Finding{Code: "thousands_separator", Text: fmt.Sprintf("line %d of the rate limits (stage.ratelimit.node) "+
-			"seems to have a thousands separator, but 10,000 and 10.000 mean a rate of 10: write 10000, or a space before a burst", grouped)})
+	if _, err := tokenbucket.ParseTable(rates, nil); err != nil {
+		all = append(all, feature.Finding{Code: "rate_limit_invalid", Degraded: true, Text: err.Error()})
 	}
 	return all
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
@@ -73,7 +74,7 @@ func (s service) parse(r *http.Request) (q request, err error) {
 	if !slices.Contains([]string{"trace", "debug", "info", "warn", "error"}, q.Level) {
 		return q, fmt.Errorf("invalid log level %q: use trace, debug, info, warn or error", q.Level)
 	}
-	if q.For, err = time.ParseDuration(v.Get("for")); err != nil || q.For <= 0 || q.For > maxDuration {
+	if q.For, err = notation.Duration(v.Get("for")); err != nil || q.For <= 0 || q.For > maxDuration {
 		return q, fmt.Errorf("invalid duration %q: use a time such as 10m, of at most 24h", v.Get("for"))
 	}
 	if v.Has("member") {

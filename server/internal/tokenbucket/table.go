@@ -1,60 +1,81 @@
 package tokenbucket
 
 import (
-	"cmp"
+	"errors"
+	"fmt"
 	"maps"
 	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
-// thousands matches numbers such as 10,000, 2,500 and 10.000, but not a plausible rate and burst, such as 10,100 or 100,500.
-var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d\b|(^|[ ,])[1-9]\d{0,2}\.\d{3}\b`)
+// thousands matches numbers such as 10,000 and 2,500, but not a plausible rate and burst, such as 10,100 or 100,500.
+var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d\b`)
 
-// severalLimits matches a line such as "red=5 blue=5". It also matches one with a certificate's subject, such as "CN=1 north=5".
-var severalLimits = regexp.MustCompile(`^[^=]+=\s*[\d.]+([\s,;|\\][^=]+=[\d.,\s]+)+$`)
+// severalLimits matches a line such as "red=5 blue=5" or "red: 5 blue=5". It also matches one with a certificate's subject, such as
+// "CN=1 north=5".
+var severalLimits = regexp.MustCompile(`^[^=]+[=:]\s*[\d.]+([\s,;|\\][^=]+=[\d.,\s]+)+$`)
 
-// ParseTable reads lines of the form name=rate or name=rate,burst; # begins a comment. An invalid line keeps the previous limit of its
-// name. If it has no such name, it may mean any, so it keeps all previous limits that no valid line replaces. The other results are the
-// numbers of the first invalid line and of the first with a likely thousands separator, or 0.
-func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit, invalid, grouped int) {
+var errSyntax = errors.New("write name=rate or name=rate,burst, from 0 to 1e9")
+
+// ParseTable reads lines of the form name=rate or name=rate,burst; # begins a comment. The error describes the first invalid line, and
+// the limits are usable even then.
+//
+// An invalid line never lifts a limit. It may mean any name, so it keeps all previous limits that no valid line replaces. If the name
+// of an ambiguous line such as a=10,000 would have no limit at all, the comma counts as the start of a burst, and the point as decimal.
+func ParseTable(text string, previous map[string]Limit) (limits map[string]Limit, err error) {
 	valid := map[string]Limit{}
-	keepAll := false
 	limits = map[string]Limit{}
 	for n, line := range properties.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		at := strings.LastIndexByte(line, '=') // a hash or a certificate's subject may contain "="
-		name := strings.TrimSpace(line[:max(at, 0)])
-		numbers := strings.TrimSpace(line[at+1:])
-		first, second, two := strings.Cut(numbers, ",")
-		rate, wrong := strconv.ParseFloat(strings.TrimSpace(first), 64)
-		burst := 0.0
-		if two && wrong == nil {
-			burst, wrong = strconv.ParseFloat(strings.TrimSpace(second), 64)
-		}
-		several := severalLimits.MatchString(line) && !strings.HasPrefix(name, "x509:") && !strings.HasPrefix(name, "CN=")
-		if at >= 0 && wrong == nil && rate >= 0 && rate <= 1e9 && burst >= 0 && burst <= 1e9 && !several {
-			valid[name] = NewLimit(rate, burst)
-			if grouped == 0 && thousands.MatchString(numbers) {
-				grouped = n + 1
-			}
+		name, limit, invalid := parseLine(line)
+		if invalid == nil {
+			valid[name] = limit
 			continue
 		}
-		invalid = cmp.Or(invalid, n+1)
-		if l, known := previous[name]; known && at >= 0 {
-			limits[name] = l
-		} else {
-			keepAll = true
+		if name != "" {
+			limits[name] = limit
+		}
+		if err == nil {
+			err = fmt.Errorf("line %d of the rate limits (stage.ratelimit.node) is invalid: %w", n+1, invalid)
 		}
 	}
-	if keepAll {
+	if err != nil {
 		maps.Copy(limits, previous)
 	}
 	maps.Copy(limits, valid)
-	return limits, invalid, grouped
+	return limits, err
+}
+
+// parseLine returns a name and a limit together with the error if the line is only ambiguous.
+func parseLine(line string) (name string, limit Limit, err error) {
+	at := strings.LastIndexByte(line, '=') // a hash or a certificate's subject may contain "="
+	name = strings.TrimSpace(line[:max(at, 0)])
+	if name == "" || (severalLimits.MatchString(line) && !strings.HasPrefix(name, "x509:") && !strings.HasPrefix(name, "CN=")) {
+		return "", Limit{}, errSyntax
+	}
+	numbers := strings.TrimSpace(line[at+1:])
+	ambiguous := thousands.MatchString(numbers)
+	var values [2]float64
+	for i, text := range strings.SplitN(numbers, ",", len(values)) {
+		v, err := notation.Number(strings.TrimSpace(text))
+		if errors.Is(err, notation.ErrAmbiguous) {
+			ambiguous = true
+			v, err = strconv.ParseFloat(strings.TrimSpace(text), 64)
+		}
+		if err != nil || v < 0 || v > 1e9 {
+			return "", Limit{}, errSyntax
+		}
+		values[i] = v
+	}
+	if ambiguous {
+		err = errors.New("the comma or point may separate thousands: write 10000, or a space before a burst, as in 5, 100")
+	}
+	return name, NewLimit(values[0], values[1]), err
 }

@@ -9,20 +9,21 @@ import (
 
 func TestLimitsWithEachLineEnd(t *testing.T) {
 	for _, end := range []string{"\n", "\r\n", "\r"} {
-		limits, invalid, _ := ParseTable("# comment"+end+"a=1"+end+"b=2"+end+"*=3"+end, nil)
-		if invalid != 0 || len(limits) != 3 {
-			t.Errorf("%q: got %v and the invalid line %d, want two limits and a default", end, limits, invalid)
+		limits, err := ParseTable("# comment"+end+"a=1"+end+"b=2"+end+"*=3"+end, nil)
+		if err != nil || len(limits) != 3 {
+			t.Errorf("%q: got %v and the error %v, want two limits and a default", end, limits, err)
 		}
 	}
 }
 
-func TestInvalidLineKeepsThePreviousLimitOfItsName(t *testing.T) {
+func TestInvalidLineKeepsThePreviousLimits(t *testing.T) {
 	for _, name := range []string{"a", "*", "digest:ann", "digest:ann:aGFzaA=="} {
 		previous := map[string]Limit{name: {1, 1}, "changed": {1, 1}, "removed": {1, 1}}
 		for _, mistake := range []string{"=20/s", " = -1", "=", "=NaN", "=1,000,000", "=1e10", "=5 # five"} {
-			limits, invalid, _ := ParseTable("changed=2\n"+name+mistake+"\nchanged=x\nnew=3", previous)
-			if want := (map[string]Limit{name: {1, 1}, "changed": {2, 2}, "new": {3, 3}}); invalid != 2 || !maps.Equal(limits, want) {
-				t.Errorf("%q: got %v and the invalid line %d", name+mistake, limits, invalid)
+			limits, err := ParseTable("changed=2\n"+name+mistake+"\nchanged=x\nnew=3", previous)
+			want := map[string]Limit{name: {1, 1}, "changed": {2, 2}, "removed": {1, 1}, "new": {3, 3}}
+			if !failsInLine(err, 2) || !maps.Equal(limits, want) {
+				t.Errorf("%q: got %v and the error %v", name+mistake, limits, err)
 			}
 		}
 	}
@@ -33,19 +34,19 @@ func TestInvalidLineWithoutAKnownNameKeepsAllPreviousLimits(t *testing.T) {
 	for _, line := range []string{
 		"red", "red 20", "red: 20", "red5", "red=x=y", "- red: 5", `{"red": 5, "blue": 6}`, "red: 5, blue: 6", "red=5;blue=6;",
 		"red=5 blue=5", "red=5,blue=5", "red = 5; blue = 5", "red=5,10, blue=5", "red=0.5\t*=5", "red=5 a=5,9 b=5",
-		`red=5\nblue=5`, "teamA=5 teamB=5", "RED=5 BLUE=5", "red=5|blue=5",
+		`red=5\nblue=5`, "teamA=5 teamB=5", "RED=5 BLUE=5", "red=5|blue=5", "red=5 blue: 6", "red: 6 blue=5", "=5",
 	} {
-		limits, invalid, _ := ParseTable("changed=2\n"+line, previous)
-		if want := (map[string]Limit{"red": {1, 1}, "blue": {1, 1}, "changed": {2, 2}}); invalid != 2 || !maps.Equal(limits, want) {
-			t.Errorf("%q: got %v and the invalid line %d", line, limits, invalid)
+		limits, err := ParseTable("changed=2\n"+line, previous)
+		if want := (map[string]Limit{"red": {1, 1}, "blue": {1, 1}, "changed": {2, 2}}); !failsInLine(err, 2) || !maps.Equal(limits, want) {
+			t.Errorf("%q: got %v and the error %v", line, limits, err)
 		}
 	}
 }
 
 func TestNamesWithAnEqualsSign(t *testing.T) {
 	for _, name := range []string{"CN=1 north", "x509:CN=7,OU=a", "x509:OU=1 north", "cn=7,ou=a", "digest:ann:aGFzaA=="} {
-		if limits, invalid, _ := ParseTable(name+"=5", nil); invalid != 0 || limits[name] != (Limit{5, 5}) {
-			t.Errorf("%q: got %v and the invalid line %d", name, limits, invalid)
+		if limits, err := ParseTable(name+"=5", nil); err != nil || limits[name] != (Limit{5, 5}) {
+			t.Errorf("%q: got %v and the error %v", name, limits, err)
 		}
 	}
 }
@@ -59,7 +60,7 @@ func TestInvalidTableIsParsedInOnePass(t *testing.T) {
 		fmt.Fprintf(&text, "\"tenant%d\": 100\n", i)
 	}
 	allocations := testing.AllocsPerRun(1, func() {
-		if limits, _, _ := ParseTable(text.String(), previous); !maps.Equal(limits, previous) {
+		if limits, _ := ParseTable(text.String(), previous); !maps.Equal(limits, previous) {
 			t.Errorf("%d of %d limits remain", len(limits), len(previous))
 		}
 	})
@@ -69,17 +70,24 @@ func TestInvalidTableIsParsedInOnePass(t *testing.T) {
 }
 
 func TestThousandsSeparators(t *testing.T) {
-	for want, all := range [][]string{
-		{"10000", "10,100", "100,200", "100,500", "10, 000", "5, 500", "0,100", "0.125", "1.5", "1000,2000", "5,1000", "10.0000"},
-		{"10,000", "1,000", "250,000", "2,500", "12,500", "1,000.5", "10.000", "1.500", "10,1.000", " 10,000 "},
+	for _, numbers := range []string{
+		"10000", "10_000", "10,100", "100,200", "100,500", "10, 000", "5, 500", "0,100", "0.125", "1.5", "1000,2000", "5,1000", "10.0000",
 	} {
-		for _, numbers := range all {
-			if _, invalid, grouped := ParseTable("a="+numbers, nil); invalid != 0 || grouped != want {
-				t.Errorf("%q: invalid line %d, separator in line %d", numbers, invalid, grouped)
-			}
+		if _, err := ParseTable("a="+numbers, nil); err != nil {
+			t.Errorf("%q: %v", numbers, err)
 		}
 	}
-	if limits, _, _ := ParseTable("a=10,000", nil); limits["a"] != (Limit{10, 10}) {
-		t.Errorf("the meaning has changed: %v", limits)
+	previous := map[string]Limit{"a": {5000, 5000}}
+	for _, numbers := range []string{"10,000", "1,000", "250,000", "2,500", "12,500", "1,000.5", "10.000", "1.500", "10,1.000", " 10,000 "} {
+		if limits, err := ParseTable("a="+numbers, previous); !failsInLine(err, 1) || !maps.Equal(limits, previous) {
+			t.Errorf("%q: got %v, %v", numbers, limits, err)
+		}
 	}
+	if limits, err := ParseTable("a=5,100", nil); err == nil || limits["a"] != (Limit{5, 100}) {
+		t.Errorf("a restart with a stored ambiguous line gives %v, %v", limits, err)
+	}
+}
+
+func failsInLine(err error, n int) bool {
+	return err != nil && strings.HasPrefix(err.Error(), fmt.Sprintf("line %d ", n))
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine/timeline"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
@@ -77,7 +78,7 @@ func parse(query url.Values) (a arguments, duration time.Duration, err error) {
 	if a.Actors, err = strconv.ParseBool(cmp.Or(query.Get("actors"), "false")); err != nil {
 		return a, 0, fmt.Errorf("invalid actors %q: use true or false", query.Get("actors"))
 	}
-	if duration, err = time.ParseDuration(cmp.Or(query.Get("for"), "0")); err != nil || duration < 0 {
+	if duration, err = notation.Duration(cmp.Or(query.Get("for"), "0")); err != nil || duration < 0 {
 		return a, 0, fmt.Errorf("invalid for %q: use a duration such as 30s", query.Get("for"))
 	}
 	return a, duration, nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/query"
 )
@@ -177,21 +178,17 @@ func parseSize(text string) (sign byte, n, low, high int64, err error) {
 	return sign, n, int64(sort.Search(size, same)), n + int64(above) - 1, err
 }
 
-const dayMillis = 24 * 60 * 60 * 1000
-
-var ageUnits = map[string]int64{
-	"": dayMillis, "s": 1000, "m": 60 * 1000, "min": 60 * 1000, "h": 60 * 60 * 1000, "d": dayMillis, "w": 7 * dayMillis,
-}
-
-// readAge parses an age. As in find(1), an age of n units without a sign matches ages in the range [n, n+1).
+// readAge parses an age. As in find(1), a bare number counts days, and an age of n units without a sign matches ages in the range [n, n+1).
 func (s *search) readAge(text string, now time.Time) error {
-	sign, n, unit, err := parseQuantity(text, ageUnits)
-	if err != nil || n*unit > now.UnixMilli() {
+	age, err := notation.DurationIn(text, notation.Day)
+	if err != nil || age.Abs().Milliseconds() > now.UnixMilli() {
 		return errors.New("expected days or a number with s, m, h or d, optionally prefixed with - for newer or + for older, such as -1h or +7d")
 	}
-	at := now.UnixMilli() - n*unit
+	lastUnit, _ := notation.DurationIn("1"+text[strings.LastIndexAny(text, "0123456789.")+1:], notation.Day) // a part of the valid age
+	unit := max(lastUnit.Milliseconds(), 1)
+	at := now.UnixMilli() - age.Abs().Milliseconds()
 	after, before := int64(0), int64(math.MaxInt64)
-	switch sign {
+	switch text[0] {
 	case '-':
 		after = at + 1
 	case '+':

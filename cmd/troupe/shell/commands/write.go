@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -25,7 +25,7 @@ func createCommand() *Command {
 		Options: []Option{
 			{"s", "", "sequential: append a ten-digit number to the name"}, {"e", "", "ephemeral: deleted when this session ends"},
 			{"c", "", "container: deleted some time after its last child is deleted"},
-			{"t", "ttl", "deleted when it has no children and has not been set for this many milliseconds"},
+			{"t", "ttl", "deleted when it has no children and has not been set for this long: milliseconds, or a duration such as 7d"},
 			{"p", "", "also create missing parents, as persistent nodes without data and with the same ACL"}, fileOption,
 		},
 		Run: runCreate,
@@ -90,7 +90,7 @@ func createOptions(a Arguments) (client.CreateOptions, error) {
 	case a.has("t") && a.has("c"):
 		return o, errors.New("TTLs cannot be used with Container znodes")
 	case a.has("t"):
-		ms, err := strconv.ParseInt(a.value("t"), 10, 64)
+		ms, err := notation.Millis(a.value("t"))
 		if err != nil {
 			return o, a.Misuse("-t argument must be a long value")
 		}
