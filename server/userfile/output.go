@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
@@ -82,6 +83,9 @@ func (t Target) Check() error {
 func (t Target) checkExisting() (size int64, err error) {
 	if s3url.Is(t.Name) {
 		return 0, errors.New("the output must be a local file, not a URL")
+	}
+	if t.Kind != Encrypted && strings.HasSuffix(t.Name, encryption.Suffix) {
+		return 0, fmt.Errorf("%s ends in .age, but would not be encrypted: specify another name", t.Name)
 	}
 	info, err := os.Stat(t.Name)
 	switch {

@@ -64,17 +64,12 @@ func TestCommandsWithEncryptedBackups(t *testing.T) {
 	}
 }
 
-// Scripts that predate encryption may use any name, for example that of a file which they encrypt in place.
 func TestPlainBackupWithTheNameOfAnEncryptedOne(t *testing.T) {
 	buckettest.Start(t)
 	admin := "--admin=" + servertest.Start(t, servertest.Options{OnDisk: true}).Members[0].AdminAddress()
 	for _, file := range []string{t.TempDir() + "/plain.age", buckettest.URL + "/troupe/plain.age"} {
-		for range 2 {
-			if r := cmdtest.Run(t, New(), "save", file, admin); r.Err != nil || !strings.Contains(r.Stderr, "will not be encrypted") {
-				t.Errorf("save %s: %v", file, r)
-			}
-		}
-		succeed(t, "inspect", file)
-		succeed(t, "restore", file, "--dry-run", admin)
+		fail(t, "no key file is set", "save", file, admin)
+		fail(t, "no key file is set", "save", file, admin, "--key-file=", "--overwrite")
+		fail(t, "", "inspect", file)
 	}
 }

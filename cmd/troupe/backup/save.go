@@ -36,7 +36,7 @@ directory. If FILE is "-" (standard output) or a pipe, the backup is written to 
 FILE may be an s3:// URL: the backup is then streamed to the bucket with this machine's AWS credentials, and read back. A URL that ends
 with a slash is a directory. If only the reading fails, an existing object has already been replaced. See troupe help object-storage.
 
-With a key file, the backup is encrypted with its first key, and the name of a file or an object must end in .age.
+With a key file, the backup is encrypted with its first key, and the name must end in .age. Without one, it must not.
 
 An existing FILE is replaced only if it is an earlier backup of the same ensemble and is not write-protected, or with --overwrite.
 
@@ -161,8 +161,8 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 func (s *saveRun) check(ctx context.Context, cmd *cobra.Command, file string) (err error) {
 	switch encrypted := strings.HasSuffix(file, encryption.Suffix); {
 	case encrypted && s.keys == nil:
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s will not be encrypted, because no key file is set; pass --key-file, or use a name without "+
-			".age, which backup directories reserve for encrypted files\n", messages.Printable(file))
+		return operate.UsageError{Err: fmt.Errorf("%s ends in .age, but no key file is set: pass --key-file, or specify a name without .age "+
+			"to save the backup unencrypted", shellQuote(file))}
 	case !encrypted && s.keys != nil && !userfile.IsStdout(file) && !userfile.IsStream(file):
 		return operate.UsageError{Err: fmt.Errorf("a key file is set, so the name must end in .age: specify %s, or pass --key-file= to save "+
 			"the backup unencrypted", shellQuote(s.keys.Name(file)))}
