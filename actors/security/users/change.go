@@ -15,7 +15,7 @@ type Change struct {
 	Password Password `json:"password,omitempty"` // empty keeps the password
 	KeepOld  bool     `json:"keep_old,omitempty"` // the replaced password stays valid
 	DropOld  bool     `json:"drop_old,omitempty"` // the password that was kept becomes invalid
-	Force    bool     `json:"force,omitempty"`    // the last admin may be removed or demoted
+	Force    bool     `json:"force,omitempty"`    // the last admin may be removed or demoted, and a password in use may be dropped
 }
 
 // Apply returns a copy of t with the change.

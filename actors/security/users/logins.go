@@ -20,12 +20,13 @@ func (d *Directory) TrackLogin(name string, secret digestmd5.Secret, address str
 	return func() { d.logins.Delete(l) }
 }
 
-// OldLogins returns the addresses of the tracked clients that did not log in with their user's newest password, by user name.
-func (d *Directory) OldLogins() map[string][]string {
+// Logins returns the addresses of the tracked clients by user name: of those that logged in with their user's newest password, or of
+// the others.
+func (d *Directory) Logins(newest bool) map[string][]string {
 	addresses := map[string][]string{}
 	for key := range d.logins.Range {
 		l := key.(*login)
-		if u, ok := d.Table().Find(l.user); ok && !slices.Contains(u.Password.secrets(), l.secret) {
+		if u, ok := d.Table().Find(l.user); ok && slices.Contains(u.Password.secrets(), l.secret) == newest {
 			addresses[l.user] = append(addresses[l.user], l.address)
 		}
 	}

@@ -26,6 +26,9 @@ func TestPasswordRotation(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	if out, err := a.runWithInput("user passwd shop --password-stdin", "second"); err == nil || !strings.Contains(out, "--keep-old") {
+		t.Fatalf("replacing a password that is in use: %v: %s", err, out)
+	}
 	out, err := a.runWithInput("user passwd shop --keep-old --password-stdin", "second")
 	if err != nil || !strings.Contains(out, "only by the digest") {
 		t.Fatalf("%v: %s", err, out)
@@ -33,7 +36,12 @@ func TestPasswordRotation(t *testing.T) {
 	a.succeeds("user add shop --subtree /shop --yes", "")
 	a.wantCreate(m.Connect(digestLogins("shop:second")), "/shop/tables/a", nil)
 	a.wantCreate(m.Connect(saslLogin("shop", "second")), "/shop/tables/b", nil)
-	a.succeeds("user passwd shop --drop-old", "without it: 2 (")
+	a.fails("user passwd shop --drop-old", "without it: 2 (")
+	if out, err := a.runWithInput("user passwd shop --password-stdin", "second"); err == nil {
+		t.Fatalf("ending the rotation without --drop-old: %s", out)
+	}
+	old = append(old, m.Connect(saslLogin("shop", "secret")))
+	a.succeeds("user passwd shop --drop-old --force", "still use the old password")
 	for _, c := range old {
 		c.Close()
 	}

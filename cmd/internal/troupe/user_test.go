@@ -88,7 +88,7 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 	changeUser(t, one, admin, "new", "passwd app --keep-old --password-stdin")
 	wantLogin(t, two, "app:öld", http.StatusOK)
 	app := two.Connect(saslLogin("app", "öld"))
-	changeUser(t, one, admin, "", "passwd app --drop-old")
+	changeUser(t, one, admin, "", "passwd app --drop-old --force")
 	wantLogin(t, two, "app:öld", http.StatusUnauthorized)
 	wantLogin(t, two, "app:new", http.StatusOK)
 	for _, c := range []struct{ login, args, want string }{

@@ -81,9 +81,10 @@ func newChange(action, short, done string) *cobra.Command {
 	if action == "passwd" {
 		set.BoolVar(&change.KeepOld, "keep-old", false, "keep the current password valid as well, until --drop-old")
 		set.BoolVar(&change.DropOld, "drop-old", false, "end a rotation: make the password that --keep-old has kept invalid")
+		set.BoolVar(&change.Force, "force", false, "allow invalidating a password that clients use, or demoting the last admin")
 	}
-	if action != "add" {
-		set.BoolVar(&change.Force, "force", false, "allow removing or demoting the last admin")
+	if action == "remove" {
+		set.BoolVar(&change.Force, "force", false, "allow removing the last admin")
 	}
 	f := operate.Add(c, true)
 	subtrees := addSubtreeFlags(c, f, action)

@@ -75,6 +75,11 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 			return nil, err
 		}
 	}
+	if change.Action == "passwd" && !change.Force {
+		if err := s.requireUnused(ctx, address, change); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.write(ctx, address, change.Apply); err != nil {
 		return nil, err
 	}
@@ -84,7 +89,7 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 		}
 	}
 	if change.Action == "passwd" && (change.DropOld || len(change.Password) > 0) {
-		warnings = append(warnings, s.rotationWarnings(ctx, change.Name)...)
+		warnings = append(warnings, s.rotationWarnings(ctx, change.Name, address)...)
 	}
 	if change.Action == "remove" && s.env.Auth.SASL().CertLogins {
 		warnings = append(warnings, "a client with a certificate of "+change.Name+" keeps its session and locks: see troupe cert revoke")

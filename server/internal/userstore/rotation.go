@@ -9,32 +9,78 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/policy"
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
 const (
-	oldLoginsCall   = "users.old-logins" // returns users.Directory.OldLogins
+	loginsCall      = "users.old-logins" // returns users.Directory.Logins; the argument is optional
 	maxNamedClients = 10                 // for each member
 )
 
-func (s *store) serveOldLogins(_ context.Context, _ *members.Request, answer io.Writer) error {
-	return json.NewEncoder(answer).Encode(s.directory.OldLogins())
+func (s *store) serveLogins(_ context.Context, r *members.Request, answer io.Writer) error {
+	newest := false
+	if len(r.Arguments) > 0 {
+		if err := r.Read(&newest); err != nil {
+			return err
+		}
+	}
+	return json.NewEncoder(answer).Encode(s.directory.Logins(newest))
+}
+
+// findLogins describes the clients that use the newest password of a user, or an earlier one, and lists the members that do not
+// respond. It omits the connection from the address caller.
+func (s *store) findLogins(ctx context.Context, user, caller string, newest bool) (found []string, silent []messages.ServerID) {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	for _, a := range members.AskAll[map[string][]string](ctx, s.env.Members, loginsCall, newest) {
+		clients := slices.DeleteFunc(a.Value[user], func(address string) bool { return address == caller })
+		if a.Err != nil {
+			silent = append(silent, a.ID)
+		} else if len(clients) > 0 {
+			slices.Sort(clients)
+			found = append(found, fmt.Sprintf("clients of server %d that still use the old password, and cannot reconnect without it: "+
+				"%d (%s)", a.ID, len(clients), strings.Join(clients[:min(len(clients), maxNamedClients)], ", ")))
+		}
+	}
+	return found, silent
+}
+
+// requireUnused refuses a change that invalidates the password of a connected client, which would fail only at its next reconnect.
+func (s *store) requireUnused(ctx context.Context, caller string, change *users.Change) error {
+	stored := s.directory.Refresh()
+	next, err := change.Apply(stored)
+	if err != nil {
+		return nil //nolint:nilerr // the write reports the error, based on the latest users
+	}
+	before, _ := stored.Find(change.Name)
+	after, _ := next.Find(change.Name)
+	drops := func(p users.Password) bool {
+		return len(p) > 0 && !slices.Equal(p, after.Password) && !slices.Equal(p, after.Previous)
+	}
+	var found []string
+	remedy := "give them the new password first"
+	if drops(before.Previous) {
+		found, _ = s.findLogins(ctx, change.Name, caller, false)
+	}
+	if len(found) == 0 && drops(before.Password) {
+		found, _ = s.findLogins(ctx, change.Name, caller, true)
+		remedy = "rotate the password with --keep-old"
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	return refusal{fmt.Errorf("%s was not changed, because there are %s; %s, or pass --force", change.Name, strings.Join(found, "; "), remedy)}
 }
 
 // rotationWarnings reports the clients and ACLs that depend on an earlier password of a user.
-func (s *store) rotationWarnings(ctx context.Context, user string) (warnings []string) {
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
-	defer cancel()
-	for _, a := range members.AskAll[map[string][]string](ctx, s.env.Members, oldLoginsCall, nil) {
-		if a.Err != nil {
-			warnings = append(warnings, fmt.Sprintf("server %d has not listed its clients with the old password: it is unreachable, or runs "+
-				"release 0.4 or earlier", a.ID))
-		} else if clients := a.Value[user]; len(clients) > 0 {
-			slices.Sort(clients)
-			warnings = append(warnings, fmt.Sprintf("clients of server %d that still use the old password, and cannot reconnect without it: "+
-				"%d (%s)", a.ID, len(clients), strings.Join(clients[:min(len(clients), maxNamedClients)], ", ")))
-		}
+func (s *store) rotationWarnings(ctx context.Context, user, caller string) []string {
+	warnings, silent := s.findLogins(ctx, user, caller, false)
+	for _, id := range silent {
+		warnings = append(warnings, fmt.Sprintf("server %d has not listed its clients with the old password: it is unreachable, or runs "+
+			"release 0.4 or earlier", id))
 	}
 	if view := s.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) {

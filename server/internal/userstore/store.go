@@ -75,7 +75,7 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 	s.setBeforeServing()
 	s.directory.Update = s.update
 	jsoncall.Handle(env.Members, applyCall, s.apply)
-	env.Members.Handle(oldLoginsCall, s.serveOldLogins)
+	env.Members.Handle(loginsCall, s.serveLogins)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "users", Interval: pollInterval, Run: s.poll})
 	stop := func() {
 		task.Stop()
