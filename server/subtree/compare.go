@@ -40,6 +40,8 @@ type Plan struct {
 	handover handover
 	probed   map[string]ownership // by relative path
 	knowsPut bool                 // the destination runs Troupe, so it may have subtrees
+
+	largestAdd, largestChange request
 }
 
 // existing is the state of a node at the destination.
@@ -202,6 +204,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 		p.Masked++
 	}
 	p.Bytes += int64(len(n.Data))
+	p.noteSize(n, change)
 	return each(change)
 }
 

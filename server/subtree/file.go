@@ -148,7 +148,7 @@ func (f *File) sort(ctx context.Context) error {
 }
 
 // Whole checks that the export was able to read all nodes and that the file has as many nodes as its last line specifies. The check
-// fails if lines were added or removed by hand. It is needed only before deleting nodes that are not in the file.
+// fails if lines were added or removed by hand.
 func (f *File) Whole() error {
 	if f.Denied > 0 {
 		return f.fail(0, fmt.Errorf("%w: it lacks %s, with descendants", ErrPart, messages.Plural(f.Denied, "node")))

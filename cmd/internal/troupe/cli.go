@@ -26,7 +26,8 @@ import (
 
 const cliLong = `Connects to a running Troupe or ZooKeeper ensemble. If you specify a command, it runs that command and exits, with a
 non-zero exit code if the command failed. Otherwise it reads commands from standard input: interactively, with history and
-completion, or line by line from a script (the exit code is non-zero if any command failed).
+completion, or line by line from a script (the exit code is non-zero if any command failed). A script continues after
+a failed command only if zkCli has that command and it is not connect.
 
 The commands, their options and their output match ZooKeeper's zkCli. "help" lists them, and "help create" describes one.
 Long flags such as --server may also follow the command. See also: troupe help command-line

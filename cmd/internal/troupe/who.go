@@ -10,7 +10,7 @@ import (
 )
 
 func newWhoCommand() *cobra.Command {
-	cmd := fromShell("who", "-all")
+	cmd := fromShell("who")
 	cmd.Use = "who [SESSION|USER|ADDRESS|PATH] [flags]"
 	cmd.Short = "Explain a session, a client or a lock, and what has happened to it"
 	cmd.Long = "Shows who is behind a session, a user or an address, or who holds and waits at a path. It adds ended sessions, lost\n" +
@@ -20,7 +20,7 @@ func newWhoCommand() *cobra.Command {
 }
 
 func newTopCommand() *cobra.Command {
-	cmd := fromShell("top", "-strict")
+	cmd := fromShell("top")
 	cmd.Use = "top [PATH] [flags]"
 	cmd.Short = "List the busiest clients or subtrees"
 	cmd.Long = "Lists the busiest clients of all members, like top, or with --group path the busiest subtrees below a path. On a\n" +
@@ -29,19 +29,19 @@ func newTopCommand() *cobra.Command {
 	return cmd
 }
 
-// fromShell returns a command that runs troupe cli with some words before its arguments. The shell parses the options of the first word.
-func fromShell(words ...string) *cobra.Command {
+// fromShell returns a command that runs troupe cli with a verb before its arguments. The shell parses the verb's options.
+func fromShell(verb string) *cobra.Command {
 	cmd := newCLICommand()
 	all := commands.All()
-	for _, o := range all[slices.IndexFunc(all, func(c *commands.Command) bool { return c.Name == words[0] })].Options {
+	for _, o := range all[slices.IndexFunc(all, func(c *commands.Command) bool { return c.Name == verb })].Options {
 		if o.Value == "" {
 			cmd.Flags().Bool(o.Name, false, o.About)
 		} else {
 			cmd.Flags().String(o.Name, "", strings.ReplaceAll(o.About, " -", " --"))
 		}
 	}
-	for _, name := range strings.Fields("all strict timeout waitforconnection readonly quiet verbose fail-fast list-profiles") {
-		_ = cmd.Flags().MarkHidden(name) // only who has the first, and only top the second
+	for _, name := range strings.Fields("timeout waitforconnection readonly quiet verbose fail-fast list-profiles") {
+		_ = cmd.Flags().MarkHidden(name) // these flags exist
 	}
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -51,11 +51,11 @@ func fromShell(words ...string) *cobra.Command {
 		if at := slices.Index(args, "-s"); at >= 0 { // after a verb, single letters are the verb's own
 			args[at] = "--server"
 		}
-		return run(cmd, slices.Concat(words, args))
+		return run(cmd, append([]string{verb}, args...))
 	}
 	complete := cmd.ValidArgsFunction
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return complete(cmd, slices.Concat(words, args), begun)
+		return complete(cmd, append([]string{verb}, args...), begun)
 	}
 	return cmd
 }

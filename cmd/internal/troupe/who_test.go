@@ -49,8 +49,8 @@ func TestWhoExplainsAnExpiry(t *testing.T) {
 	for _, m := range []*servertest.Member{leader, follower} {
 		m.AwaitLog(fmt.Sprintf(`"session":"%v","reason":"expired","timeout_ms":6000,"users":["sasl:billing"],"client":"127.`, id))
 	}
-	a.fails(fmt.Sprint("cli who ", id), "expired, and lost /billing/leader")
-	a.fails(fmt.Sprint("cli who ", int64(id)), "exited or was killed")
+	a.succeeds(fmt.Sprint("cli who ", id), "expired, and lost /billing/leader")
+	a.succeeds(fmt.Sprint("cli who ", int64(id)), "exited or was killed")
 	a.succeeds("cli who -ended billing", "of sasl:billing at 127.")
 	a.succeeds("cli -o json who -ended /billing/leader", `"reason":"expired"`)
 	a.succeeds("cli who -ended /other", "no member remembers")
@@ -59,9 +59,7 @@ func TestWhoExplainsAnExpiry(t *testing.T) {
 	}
 	a.fails("who /billing/other", "troupe history /billing/other")
 	a.succeeds("history /billing/leader", "sasl:billing 127.")
-	if out, err := a.run(fmt.Sprint("cli -o json who ", id)); err == nil || strings.Contains(out, "outcome") {
-		t.Errorf("the JSON of an ended session is no longer an error: %s", out)
-	}
+	a.succeeds(fmt.Sprint("cli -o json who ", id), `"reason":"expired"`)
 
 	// The leader has kept a copy of the follower's part, and a member without a quorum still reports.
 	bystander, _ := leader.Connect(asBilling).Session()
@@ -76,6 +74,9 @@ func TestWhoExplainsAnExpiry(t *testing.T) {
 		return nil
 	})
 	a.awaitOutput("who /billing/leader", "expired, and lost /billing/leader")
+	for _, command := range []string{"who", "cli who billing", "who /billing/leader", "cli top"} {
+		a.fails(command, "")
+	}
 }
 
 func TestWhoListsDenials(t *testing.T) {

@@ -165,7 +165,7 @@ func TestPrintedUndoRestoresTheRoot(t *testing.T) {
 	runSteps(t, Options{Servers: address}, step{"create -p /a/b/c x", ".*"}, step{"create /d y", ".*"})
 	for _, chroot := range []string{"", "/a"} {
 		o := Options{Servers: address + chroot, Terminal: true, OutTerminal: true, In: strings.NewReader("")}
-		_, out := single(t, o, "deleteall", "/")
+		_, out := single(t, o, "deleteall", "-f", "/")
 		_, undo, _ := strings.Cut(strings.TrimSpace(out), "undo this with: troupe cli --server "+o.Servers+" ")
 		runSteps(t, o, step{undo + " -yes", ".*Restored at /: .*"})
 		runSteps(t, Options{Servers: address}, step{"get /a/b/c", "x"}, step{"get /d", "y"})

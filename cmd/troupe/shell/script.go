@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/userfile"
@@ -15,9 +16,17 @@ import (
 // lineMax is the longest line of a script, in bytes: data of a node's largest size fits.
 const lineMax = 2 << 20
 
+// continuesAfter lists zkCli's commands, whose failure its scripts may expect. It omits connect, because the following lines are meant
+// for other servers than those of the session that may still be open.
+var continuesAfter = []string{
+	"addWatch", "addauth", "close", "config", "create", "delete", "deleteall", "delquota", "get", "getAcl", "getAllChildrenNumber",
+	"getEphemerals", "listquota", "ls", "printwatches", "quit", "reconfig", "redo", "removewatches", "set", "setAcl", "setquota",
+	"stat", "sync", "version", "whoami",
+}
+
 // Script carries out the commands of r and returns the exit code: 0, or 1 if one of them failed. Nothing is echoed. Errors name the line
-// that the command begins in. A failed command is no reason to end, unless Options.Stop says so; a lost session is, because the lines
-// that follow may count on what it held.
+// that the command begins in. The script continues only after a failure of one of continuesAfter, unless Options.Stop is set. A lost
+// session ends it too, because the lines that follow may count on what it held.
 func (s *Shell) Script(ctx context.Context, r io.Reader) int {
 	if err := s.Connect(ctx, ""); err != nil {
 		s.complain(err)
@@ -54,6 +63,11 @@ func (s *Shell) runScript(ctx context.Context, r io.Reader) int {
 		s.complainAt(scriptPlace(cmd.line), err)
 		code = 1
 		if s.opts.Stop || (s.client != nil && s.client.Err() != nil) {
+			return code
+		}
+		last := s.log[len(s.log)-1] // after a redo, the repeated command
+		if failed := s.find(last.words[0].Text); failed == nil || !slices.Contains(continuesAfter, failed.Name) {
+			s.complainAt(scriptPlace(cmd.line), errors.New("the script stops here"))
 			return code
 		}
 	}

@@ -39,6 +39,12 @@ var errNoAdmin = errors.New("cannot find this server's admin server")
 // errAdminRejects indicates that the admin server was found but rejected the caller.
 var errAdminRejects = errors.New("request rejected")
 
+// notFound is an admin server's response that a node or a session does not exist.
+type notFound struct{ error }
+
+// Unwrap returns the server's error.
+func (n notFound) Unwrap() error { return n.error }
+
 // admin is one admin server. It may belong to ZooKeeper, which supports only the admin commands and none of Troupe's other routes.
 type admin struct {
 	port     *adminport.Port
@@ -195,6 +201,8 @@ func (a admin) callPath(ctx context.Context, method, path string, parameters url
 		return fmt.Errorf("%s: %w: %s", a.port, errAdminRejects, failed.Text)
 	case failed != nil && failed.Status == http.StatusNotFound && isHTML(failed):
 		return fmt.Errorf("the server at %s does not support this request: it may be running ZooKeeper", a.port)
+	case failed != nil && failed.Status == http.StatusNotFound:
+		return notFound{failed.Code.Mark(errors.New(failed.Text))}
 	case failed != nil:
 		return failed.Code.Mark(errors.New(failed.Text))
 	case err != nil:

@@ -71,7 +71,7 @@ type Env struct {
 	// Warn prints a message separately from the results. If it is nil, warnings are discarded.
 	Warn func(text string)
 
-	past      []*clients.Story // the incidents that who -all adds to its result; nil without that option
+	past      []*clients.Story // the incidents that who adds to its result
 	adminPort string           // the admin port to probe on the hosts in Servers; "" means the default
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect"
 )
@@ -65,16 +66,22 @@ type Change struct {
 
 // Consent asks for confirmation if a change needs it. If it returns an error, the caller must not change anything. In a protected
 // context, deleting any node or changing several nodes requires the context's name: the user types it, or a script passes it with
-// --confirm. In other contexts, an interactive user is asked before more than manyNodes nodes are changed.
+// --confirm. In other contexts, an interactive user is asked before more than manyNodes nodes are changed. A deletion at the
+// root always needs a confirmation or -f, because an unset variable turns "/$APP" into that path.
 func (env *Env) Consent(c Change) error {
+	name, path := SplitPlace(c.Place)
+	atRoot := c.Deletes && path == messages.RootPath
+	if atRoot && !c.Forced && env.Confirm == nil {
+		return fmt.Errorf("Refusing to %s without a terminal: check the path, or pass -f if you mean the root", c.Doing)
+	}
 	of := env.Contexts.Own
-	if name, _ := SplitPlace(c.Place); name != "" {
+	if name != "" {
 		of = env.Contexts.find(name)
 	}
 	if of.Protected && (c.Deletes || c.Nodes > 1) {
 		return of.Consent(capital(c.Doing)+"?", env.Contexts.Sure, env.Answer)
 	}
-	if c.Nodes <= manyNodes || c.Forced || env.Confirm == nil || env.Confirm(capital(c.Doing)+"? (y/N) ") {
+	if (c.Nodes <= manyNodes && !atRoot) || c.Forced || env.Confirm == nil || env.Confirm(capital(c.Doing)+"? (y/N) ") {
 		return nil
 	}
 	return connect.ErrUnchanged

@@ -56,7 +56,8 @@ func runDelete(ctx context.Context, env *Env, a Arguments) error {
 	if a.has("r") {
 		return env.deleteBelow(ctx, a, subtree.Place{Client: c, Path: path})
 	}
-	change := Change{Place: a.rest[0], Doing: "delete " + a.rest[0], Nodes: 1, Deletes: true, Forced: a.has("f")}
+	forced := a.has("f") || path == messages.RootPath // the server rejects the deletion of the root, with the error that zkCli prints
+	change := Change{Place: a.rest[0], Doing: "delete " + a.rest[0], Nodes: 1, Deletes: true, Forced: forced}
 	if err := env.Consent(change); err != nil {
 		return err
 	}
@@ -84,14 +85,14 @@ func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) e
 	m.Nodes = deletable(ctx, p.Client, p.Path, m.Nodes)
 	change := Change{
 		Place: a.rest[0], Doing: "delete " + describeMeasured(m) + " at and below " + a.rest[0],
-		Nodes: deletionCount(p.Path, consentCount(m.Nodes, m.Ephemerals)), Deletes: true, Forced: a.has("f"),
+		Nodes: consentCount(m.Nodes, m.Ephemerals), Deletes: true, Forced: a.has("f"),
 	}
 	if err := env.Consent(change); err != nil {
 		return err
 	}
 	var deleted int64
 	if a.has("export") {
-		deleted, err = env.deleteSaved(ctx, p, a.value("export"), progress)
+		deleted, err = env.deleteSaved(ctx, a, p, progress)
 	} else {
 		deleted, err = env.deleteTree(ctx, p, 0, m.Nodes, progress)
 	}
@@ -148,11 +149,15 @@ func onlyCopy(file string) userfile.Target {
 }
 
 // deleteSaved exports the subtree to a file and deletes only the nodes that the file contains.
-func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, progress *screen.Progress) (int64, error) {
+func (env *Env) deleteSaved(ctx context.Context, a Arguments, p subtree.Place, progress *screen.Progress) (int64, error) {
+	file := a.value("export")
 	err := onlyCopy(file).Write(ctx, func(w io.Writer) error {
 		r, err := env.export(ctx, p, w)
 		if err == nil && r.Denied > 0 {
 			err = fmt.Errorf("%s cannot be read, and so cannot be exported", operate.Count(r.Denied, "node"))
+		}
+		if err == nil && r.Masked > 0 && !a.has("f") {
+			err = fmt.Errorf("%w. Pass -f to delete them anyway", maskedError(r))
 		}
 		return err
 	})

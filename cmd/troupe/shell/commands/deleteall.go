@@ -53,8 +53,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	nodes := deletable(ctx, c, path, u.Total.Nodes)
 	change := Change{
 		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", operate.Count(nodes, "node"), a.rest[0]),
-		Nodes: deletionCount(path, int(nodes)), Deletes: true,
-		Forced: a.has("f"),
+		Nodes: int(nodes), Deletes: true, Forced: a.has("f"),
 	}
 	if err := env.Consent(change); err != nil {
 		return err
@@ -104,14 +103,6 @@ func (env *Env) undeleteCommand(path string) string {
 		target = "--context " + messages.ShellWord(name)
 	}
 	return messages.OneLine("troupe cli " + target + " undelete " + messages.ShellWord(path))
-}
-
-// deletionCount returns the node count to pass to Consent for a subtree. It is raised for the root, so that the user is always prompted.
-func deletionCount(path string, nodes int) int {
-	if path == messages.RootPath {
-		return max(nodes, manyNodes+1)
-	}
-	return nodes
 }
 
 // asWord returns a path as it must be typed at the prompt.

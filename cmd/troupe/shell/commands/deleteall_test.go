@@ -62,3 +62,19 @@ func TestDeleteAllInBatches(t *testing.T) {
 		t.Fatalf("an interrupted deleteall: %v", err)
 	}
 }
+
+func TestScriptDeletesAtTheRootOnlyWithForce(t *testing.T) {
+	h := newCLIHarness(t)
+	h.expect("create /a", "")
+	h.env.In = strings.NewReader(`{"format":"troupe-export/1"}` + "\n" + `{"path":"."}` + "\n" + `{"nodes":1}`)
+	h.expect("import -skip -delete - /", "pass -f")
+	h.env.Contexts = Contexts{Own: connect.Context{Name: "prod", Protected: true}, Sure: []string{"prod"}}
+	h.expect("deleteall /", "pass -f")
+	h.env.Contexts = Contexts{}
+	h.expect("deleteall /", "pass -f")
+	h.expect("delete -r /", "pass -f")
+	h.expect("delete -r -dry-run /", "nodes")
+	h.expect("ls /", "[a, zookeeper]")
+	h.expect("deleteall -f /", "")
+	h.expect("ls /", "[zookeeper]")
+}

@@ -58,6 +58,9 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 	if err == nil && r.Denied > 0 {
 		err = fmt.Errorf("%s could not be read; the export omits them and their descendants", operate.Count(r.Denied, "node"))
 	}
+	if err == nil && r.Masked > 0 {
+		err = maskedError(r)
+	}
 	return err
 }
 
@@ -95,11 +98,10 @@ func (env *Env) export(ctx context.Context, p subtree.Place, w io.Writer) (subtr
 	denied := nodeReporter{env: env}
 	p.Denied = denied.denied
 	p.Progress = func(seen int) { progress.Show("%d nodes saved", seen) }
-	r, err := subtree.Export(ctx, p, w)
-	progress.Done()
-	if err == nil && r.Masked > 0 {
-		env.warn(fmt.Sprintf("%s exported without password hashes, because you lack the admin permission on them; their ACLs cannot be imported",
-			are(r.Masked, "node")))
-	}
-	return r, err
+	return subtree.Export(ctx, p, w)
+}
+
+func maskedError(r subtree.Exported) error {
+	return fmt.Errorf("%s exported without password hashes, because you lack the admin permission on them; their ACLs cannot be imported",
+		are(r.Masked, "node"))
 }

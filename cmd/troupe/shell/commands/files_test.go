@@ -6,10 +6,15 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestImportFromPipe checks that import -delete uses the whole contents of a pipe, and changes nothing if they are incomplete.
@@ -60,4 +65,59 @@ func TestOnlyCopyIsNotReplaced(t *testing.T) {
 	h.expect("import -dry-run "+nightly+" /a", "/a/b")
 	h.expect("import "+undo+" /a", "1 added")
 	h.expect("export -overwrite /other "+nightly, "replaced the existing file")
+}
+
+func TestIncompleteExports(t *testing.T) {
+	h, dir := newCLIHarness(t), t.TempDir()
+	h.expect("create /a", "")
+	h.expect("export /a "+dir+"/a.age", "ends in .age")
+	h.expect("delete -r -export "+dir+"/a.age /a", "ends in .age")
+
+	h.expect("create /a/secret x world:anyone:cdwa", "")
+	h.expect("export /a "+dir+"/part", "error: 1 node could not be read")
+	h.expect("import "+dir+"/part /b", "error: Nothing was changed")
+	h.expect("import -f "+dir+"/part /b", "1 added")
+
+	h.expect("create /masked x world:anyone:r,digest:ann:hash:cdrwa", "")
+	h.expect("export /masked "+dir+"/masked", "error: 1 node is exported without password hashes")
+	h.expect("delete -r -export "+dir+"/undo /masked", "error: Nothing was deleted")
+	h.expect("delete -r -f -export "+dir+"/undo /masked", "1 node deleted")
+}
+
+func TestImportFindsAValueAboveTheLimit(t *testing.T) {
+	for _, limit := range []int{5000, 1048575, 2 << 20} {
+		h := &cliHarness{t: t}
+		c, err := client.Connect(t.Context(), client.Options{
+			Servers: []string{servertest.Standalone(t, fmt.Sprint("jute.maxbuffer=", limit)).Address()},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Close() })
+		h.env = &Env{Client: c, Out: &h.out}
+		expect := func(options string, size int, want string) {
+			t.Helper()
+			h.env.In = strings.NewReader(fmt.Sprintf("{\"format\":\"troupe-export/1\"}\n{\"path\":\".\"}\n{\"path\":\"big\",\"data\":%q}\n"+
+				`{"nodes":2}`, strings.Repeat("x", size)))
+			h.expect("import "+options+" - /a", want)
+		}
+		const refused = "error: Nothing was changed: /a/big needs a request of"
+		expect("-dry-run", limit-20, refused)
+		expect("", limit+1, refused)
+		expect("-dry-run", limit-200, "2 added")
+		expect("", limit-200, "2 added")
+		expect("-dry-run", limit+1, refused)
+		expect("-skip", limit+1, "nothing to do")
+	}
+}
+
+func TestQuotaCommandsFinishInterruptedWork(t *testing.T) {
+	h := newCLIHarness(t)
+	h.expect("create /a", "")
+	h.expect("setquota -N 5 /a", "")
+	for _, node := range []string{statsNode("/a"), limitsNode("/a")} {
+		h.expect("delete "+node, "")
+		h.expect("setquota -N 5 /a", "")
+		h.expect("listquota /a", "Output stat for /a count=1,")
+	}
 }

@@ -53,6 +53,13 @@ func runSetQuota(ctx context.Context, env *Env, a Arguments) error {
 	} else if err := env.createQuota(ctx, path, limits); err != nil {
 		return err
 	}
+	// The server counts only while this node exists, and an interrupted command may have stopped before creating it.
+	if _, err = env.Client.Exists(ctx, statsNode(path)); errors.Is(err, messages.ErrNoNode) {
+		_, err = env.Client.Create(ctx, statsNode(path), []byte(quota{}.used()), client.Persistent)
+	}
+	if err != nil {
+		return err
+	}
 	env.warnQuota(ctx, path, limits)
 	return env.Done(newLimitsJSON(path, limits))
 }
@@ -105,7 +112,7 @@ func (env *Env) findNestedQuota(ctx context.Context, path string) error {
 	return err
 }
 
-// createQuota makes the nodes that hold the limits, and the one in which the server counts.
+// createQuota creates the node that holds the limits, with its ancestors.
 func (env *Env) createQuota(ctx context.Context, path string, limits quota) error {
 	var nodes []string
 	for p := path; p != messages.RootPath; p = messages.ParentPath(p) {
@@ -117,10 +124,13 @@ func (env *Env) createQuota(ctx context.Context, path string, limits quota) erro
 			return err
 		}
 	}
-	if _, err := env.Client.Create(ctx, limitsNode(path), []byte(limits.limits()), client.Persistent); err != nil {
-		return err
+	// An interrupted delquota leaves a count that the server no longer updates.
+	if _, err := env.Client.Exists(ctx, statsNode(path)); err == nil {
+		if err := env.Client.Delete(ctx, statsNode(path), -1); err != nil {
+			return err
+		}
 	}
-	_, err := env.Client.Create(ctx, statsNode(path), []byte(quota{}.used()), client.Persistent)
+	_, err := env.Client.Create(ctx, limitsNode(path), []byte(limits.limits()), client.Persistent)
 	return err
 }
 

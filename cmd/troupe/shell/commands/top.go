@@ -1,8 +1,8 @@
 package commands
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -31,7 +31,6 @@ func topCommand() *Command {
 			{"group", "what", "group by address, user, tls or path, largest group first"},
 			{"depth", "levels", "with -group path, how many levels below the path to show (default 2, at most 10)"},
 			{"n", "number", "number of rows (default 20)"},
-			{"strict", "", "fail if the sessions cannot be listed"},
 		},
 		Local: true, // it needs no session, so it also works from a machine that is at its connection limit
 		Run:   runTop,
@@ -74,10 +73,7 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 		last, err = env.showClients(ctx, server, query)
 		return err
 	})
-	if err == nil && a.has("strict") && last.Uncounted {
-		return errors.New("cannot list the sessions: the member is not in sync with a leader")
-	}
-	return err
+	return cmp.Or(err, checkList(&last))
 }
 
 // refresh calls show after the first delay. On a terminal it repeats that until the user quits, and erase clears the screen.
@@ -188,7 +184,7 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		return l.List, err
 	}
 	env.warnMissing(l.Missing)
-	complete := len(l.Missing) == 0 && l.Matching <= len(l.Clients)
+	complete := checkList(&l.List) == nil && l.Matching <= len(l.Clients)
 	if name := query.Get("filter"); name != "" && !query.Has("address") { // the server matches substrings
 		if l.Matching > len(l.Clients) {
 			env.warn(fmt.Sprintf("the list may be incomplete: it covers %d of the %d clients with a similar name", len(l.Clients), l.Matching))
@@ -201,7 +197,7 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		pastJSON
 	}{l, pastJSON{env.past}}, func() {
 		switch {
-		case query.Get("filter") == "" && len(l.Missing) > 0 && l.Sessions == 0: // release 0.6 does not set Uncounted
+		case query.Get("filter") == "" && l.Uncounted:
 			env.printf("the number of sessions is unknown; %s shows the state of each member\n", env.command(ctx, "status"))
 		case query.Get("filter") == "":
 			lacking := "a client"

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,8 @@ func (env *Env) topSubtrees(ctx context.Context, a Arguments, query url.Values) 
 	if err != nil {
 		return err
 	}
-	return env.refresh(ctx, 0, topInterval-topFirstInterval, func(erase func()) error {
+	var incomplete error
+	err = env.refresh(ctx, 0, topInterval-topFirstInterval, func(erase func()) error {
 		var l subtreesJSON
 		err := server.callPath(ctx, http.MethodGet, "/sessions", query, &l.Subtrees)
 		if errors.Is(err, errcode.UnknownParameter) {
@@ -70,9 +72,15 @@ func (env *Env) topSubtrees(ctx context.Context, a Arguments, query url.Values) 
 		if err != nil {
 			return err
 		}
+		incomplete = server.requireClients(ctx, l.Missing)
+		if ctx.Err() != nil { // on a terminal, Ctrl-C is no failure
+			incomplete = nil
+			return ctx.Err()
+		}
 		erase()
 		return env.showSubtrees(l)
 	})
+	return cmp.Or(err, incomplete)
 }
 
 func (env *Env) showSubtrees(l subtreesJSON) error {

@@ -18,6 +18,8 @@ func TestTopByPath(t *testing.T) {
 				"bytes_out":2048}],"matching":4,"hidden":2,"approximate":true,"missing":[{"member":2,"problem":"no response"}]}`)
 		case "by=&group=path&limit=20&path=%2Fapp":
 			http.Error(w, `cannot group clients by "path": use address or user`, http.StatusBadRequest)
+		case "limit=1":
+			fmt.Fprint(w, `{}`)
 		default:
 			t.Errorf("unexpected request %v", r.URL)
 		}

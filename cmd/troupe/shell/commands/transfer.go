@@ -73,6 +73,12 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 		err = errors.New("-acl: specify the identity explicitly instead of using the auth scheme: with your privileges, this command stores " +
 			"ACLs exactly as given and does not expand that scheme")
 	}
+	if err == nil {
+		_, changed, _ := t.parts(p)
+		if err = p.CheckSize(ctx, changed > 0); err != nil {
+			err = fmt.Errorf("Nothing was changed: %w", &explained{err})
+		}
+	}
 	if err == nil && len(p.OtherUsers) > 0 {
 		t.env.warn(admincall.OtherUsersWarning(p.OtherUsers))
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/status"
@@ -20,21 +21,18 @@ import (
 
 func whoCommand() *Command {
 	return &Command{
-		Name: "who", Usage: "[path|session] [-end]", Most: 1,
-		About: "shows the holder and the waiters of the lock at a path, the details of a session or why it ended, or the list of sessions. " +
-			"Use --admin if the admin port is not the default",
+		Name: "who", Usage: "[path|session|user|address] [-end]", Most: 1,
+		About: "shows the holder and the waiters of the lock at a path, a session, or the clients of a user or address, with ended " +
+			"sessions, denials and refusals",
 		Example: "who /locks/billing",
 		Options: []Option{
 			{"end", "", "end the session, or the lock holder's session, after showing the consequences"},
 			{"ended", "", "explain the sessions that have ended; the argument selects a user, address, lost path or session"},
 			{"denied", "", "list the requests that failed with NoAuth; the argument selects a user, address, path or session"},
-			{"all", "", "also take a user or address, and include ended sessions, denials and refusals, as troupe who does"},
 		},
 		Run: runWho,
 		// An explanation is most needed while the ensemble has no quorum, and cannot open a session.
-		localWith: func(a Arguments) bool {
-			return !a.has("end") && (a.has("all") || a.has("ended") || a.has("denied") || strings.HasPrefix(whoSubject(a), "0x"))
-		},
+		localWith: func(a Arguments) bool { return !a.has("end") },
 	}
 }
 
@@ -63,23 +61,22 @@ func runWho(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
+	_, chroot, _ := client.ParseServers(env.Servers) // findAdmin reports an invalid list
+	env.Chroot = cmp.Or(env.Chroot, chroot)
 	subject := whoSubject(a)
 	switch {
 	case a.has("ended"):
 		return env.whoSearch(ctx, server, "ended", subject)
 	case a.has("denied"):
 		return env.whoSearch(ctx, server, "denied", subject)
-	case len(a.rest) == 0 && a.has("end"):
-		return a.Misuse("-end requires a lock path or a session ID")
-	case a.has("all") && !a.has("end"):
+	case !a.has("end"):
 		return env.whoAll(ctx, server, subject)
 	case len(a.rest) == 0:
-		_, err := env.showClients(ctx, server, url.Values{"by": {"ephemerals"}})
-		return err
+		return a.Misuse("-end requires a lock path or a session ID")
 	case strings.HasPrefix(subject, "0x"):
-		return env.whoSession(ctx, server, subject, a.has("end"))
+		return env.endSession(ctx, server, subject)
 	}
-	return env.whoLine(ctx, server, a.rest[0], a.has("end"))
+	return env.whoLine(ctx, server, a.rest[0], true)
 }
 
 // whoLine prints the holders and waiters of the lock at the given path. It ends only the sole holder of a recognized recipe.
@@ -99,10 +96,10 @@ func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool
 		return env.Show(l, func() {
 			env.printLine(l)
 			env.printHolderIDs(ctx, path, l)
-			if (env.readable() || env.past != nil) && l.Length == 0 {
+			if l.Length == 0 {
 				env.printLocksBelow(ctx, server, l.Path)
 			}
-			if env.past != nil && len(holders) > 0 && l.Recipe != clients.RecipeSequence {
+			if len(holders) > 0 && l.Recipe != clients.RecipeSequence {
 				env.printf("to inspect a holder, or with --end to close its session: %s %v\n", env.command(ctx, "who"), holders[0].Session)
 			}
 		})
@@ -239,22 +236,19 @@ func (env *Env) printHolderIDs(ctx context.Context, path string, l lineJSON) {
 }
 
 // whoSession prints a session's details, ephemeral nodes and watches.
-func (env *Env) whoSession(ctx context.Context, server admin, id string, end bool) error {
-	if end {
-		return env.endSession(ctx, server, id)
-	}
+func (env *Env) whoSession(ctx context.Context, server admin, id string) error {
 	s, err := readSession(ctx, server, id)
 	story := env.storyOf(ctx, server, id)
 	if err != nil {
 		if story != nil {
 			env.printStory(story)
 		}
-		return err // scripts rely on it
+		return err
 	}
 	env.warnMissing(s.Missing)
 	env.warnHidden("ephemeral nodes", s.HiddenPaths)
 	env.warnHidden("watched paths", s.HiddenWatched)
-	return env.Show(struct {
+	err = env.Show(struct {
 		clients.Session
 		pastJSON
 	}{s, pastJSON{env.past}}, func() {
@@ -279,6 +273,7 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		env.printf("watched paths: %d\n", s.Watches)
 		env.printWatched(s.Watched)
 	})
+	return cmp.Or(err, requireAll(s.Missing))
 }
 
 // printWatched lists watched paths. On a terminal, it counts a long list by subtree instead.

@@ -15,7 +15,6 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
 )
 
@@ -66,7 +65,7 @@ func (env *Env) whoSearch(ctx context.Context, server admin, state, filter strin
 		return fmt.Errorf("cannot search for %s sessions (servers before 0.6 do not support that): %w", state, err)
 	}
 	env.warnOfStories(&s.Stories)
-	return env.Show(s, func() {
+	err = env.Show(s, func() {
 		if len(s.Stories.Stories) == 0 {
 			env.printf("no member remembers a matching session that was %s; members remember only the time since their start\n", state)
 		}
@@ -75,15 +74,16 @@ func (env *Env) whoSearch(ctx context.Context, server admin, state, filter strin
 		}
 		env.printStories(s.Stories.Stories)
 	})
+	return cmp.Or(err, requireAll(s.Missing))
 }
 
-// pastJSON is the field that who -all adds to the JSON of a lock, a session or a list of clients.
+// pastJSON is the field that who adds to the JSON of a lock, a session or a list of clients.
 type pastJSON struct {
 	Stories []*clients.Story `json:"stories,omitempty"`
 }
 
 // whoAll prints the present and the past of a session, a path, a user or an address, or of all clients if the subject is empty. It fails
-// only if it finds neither.
+// if it finds neither, or if the present is incomplete.
 func (env *Env) whoAll(ctx context.Context, server admin, subject string) error {
 	if _, _, err := net.ParseCIDR(subject); err == nil {
 		return fmt.Errorf("%s is a block of addresses: name one address, or list all of them with top --group address", subject)
@@ -93,8 +93,6 @@ func (env *Env) whoAll(ctx context.Context, server admin, subject string) error 
 		if err := checkPath(subject); err != nil {
 			return err
 		}
-		_, chroot, _ := client.ParseServers(env.Servers) // findAdmin reports an invalid list
-		env.Chroot = cmp.Or(env.Chroot, chroot)
 		filter = env.serverPath(subject)
 	}
 	past, err := env.readStories(ctx, server, "incidents", "", filter)
@@ -107,14 +105,19 @@ func (env *Env) whoAll(ctx context.Context, server admin, subject string) error 
 	}
 	env.warnOfStories(&past.Stories)
 	env.past = append([]*clients.Story{}, past.Stories.Stories...)
+	var incomplete error
 	switch isID := strings.HasPrefix(subject, "0x"); {
 	case isID && len(env.past) > 0 && env.past[0].EndedMs != 0: // its connection may still be open
 		return env.Show(past, func() { env.printStories(env.past) })
 	case isID:
-		return env.whoSession(ctx, server, subject, false)
+		return env.whoSession(ctx, server, subject)
 	case strings.HasPrefix(subject, "/"):
-		if err = env.whoLine(ctx, server, subject, false); err != nil && !errors.Is(err, errAdminRejects) && len(past.Missing) == 0 {
+		err = env.whoLine(ctx, server, subject, false)
+		if errors.As(err, new(notFound)) {
 			err = fmt.Errorf("%w; for its changes, run: %s %s", err, env.command(ctx, "history"), messages.ShellWord(filter))
+		}
+		if len(past.Missing) > 0 {
+			incomplete = server.requireClients(ctx, past.Missing)
 		}
 	default:
 		query := url.Values{"by": {"waiting"}, "filter": {subject}}
@@ -123,14 +126,25 @@ func (env *Env) whoAll(ctx context.Context, server admin, subject string) error 
 		} else if subject != "" {
 			query.Set("limit", strconv.Itoa(storiesForScripts))
 		}
-		_, err = env.showClients(ctx, server, query)
+		var l clients.List
+		l, err = env.showClients(ctx, server, query)
+		incomplete = checkList(&l)
 	}
 	if len(env.past) == 0 || (err == nil && !env.Output.ForPeople()) {
-		return err
+		return cmp.Or(err, incomplete)
 	}
+	if err != nil && !errors.As(err, new(notFound)) {
+		incomplete = err
+		err = nil
+	}
+	return cmp.Or(env.showPast(ctx, past, err), incomplete)
+}
+
+// showPast prints the incidents that follow the present state. gone is the error for a node that no longer exists, or nil.
+func (env *Env) showPast(ctx context.Context, past storiesJSON, gone error) error {
 	return env.Show(past, func() {
-		if err != nil {
-			env.printf("%s\n", messages.Printable(err.Error()))
+		if gone != nil {
+			env.printf("%s\n", messages.Printable(gone.Error()))
 		}
 		env.printf("\nearlier, newest first:\n")
 		env.printStories(env.past)

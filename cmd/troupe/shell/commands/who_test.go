@@ -58,7 +58,7 @@ func TestWho(t *testing.T) {
 	}
 	answer = true
 	h.expect("who /lock -end", "session 0x17 has ended")
-	if asked[0] != "GET /locks?path=%2Fapp%2Flock" || asked[len(asked)-1] != "POST /sessions/0x17/end" {
+	if !slices.Contains(asked, "GET /locks?path=%2Fapp%2Flock") || asked[len(asked)-1] != "POST /sessions/0x17/end" {
 		t.Errorf("asked %v", asked)
 	}
 	h.expect("who -end", "-end requires a lock path or a session ID")
@@ -98,7 +98,7 @@ func TestWhoShowsHolderID(t *testing.T) {
 // TestTop checks that session IDs and client addresses are not truncated on an 80-column terminal.
 func TestTop(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/sessions" || r.URL.Query().Get("by") != "ephemerals" {
+		if r.URL.Path != "/sessions" {
 			t.Errorf("asked %v", r.URL)
 		}
 		fmt.Fprint(w, `{"clients":[{"session":"0x1a294e36de90015","state":"connected","address":"10.0.0.7:36590","watches":12,"left_ms":9000}],
@@ -118,23 +118,46 @@ func TestTop(t *testing.T) {
 	}
 }
 
-func TestTopWithMembersThatDoNotList(t *testing.T) {
+func TestIncompleteResultsFail(t *testing.T) {
+	const missing = `"missing":[{"member":2,"problem":"no response"}]`
 	for counts, want := range map[string]string{
-		`"sessions":0`:                          "the number of sessions is unknown",
-		`"uncounted":true`:                      "error: cannot list the sessions",
-		`"sessions":2,"connections":1,"gone":1`: "2 sessions, 1 connection, 1 session without a known client",
+		`"sessions":1,"connections":1`:          "", // the members that respond have all sessions
+		`"uncounted":true`:                      "error: the result is incomplete",
+		`"sessions":2,"connections":1,"gone":1`: "error: the result is incomplete",
 	} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `{%s,"missing":[{"member":2,"problem":"no response"}]}`, counts)
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Get("group") == "incidents" {
+				fmt.Fprintf(w, `{"stories":[{"session":"0x19","ended_ms":1}],%s}`, missing)
+				return
+			}
+			fmt.Fprintf(w, `{%s,%s}`, counts, missing)
 		}))
+		t.Cleanup(server.Close)
 		h := &cliHarness{t: t}
-		h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Warn: func(string) {}}
-		h.expect("top -strict", want)
-		if !strings.Contains(counts, "uncounted") {
-			h.expect("top -strict", "")
+		h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Output: JSON}
+		for _, command := range []string{"top -group path", "who", "who ann", "who /lock", "top"} {
+			h.expect(command, want)
+			if documents := strings.Count(h.out.String(), "\n"); documents != 1 {
+				t.Errorf("%s printed %d documents:\n%s", command, documents, &h.out)
+			}
 		}
-		h.expect("top", "")
-		server.Close()
+		h.expect("who -ended", "error: the result is incomplete")
+	}
+}
+
+func TestWhoSucceedsWithThePastOnlyIfThePathIsGone(t *testing.T) {
+	for status, want := range map[int]string{http.StatusNotFound: "", http.StatusServiceUnavailable: "error: /lock: failure"} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/locks" {
+				http.Error(w, "failure", status)
+				return
+			}
+			fmt.Fprint(w, `{"stories":[{"session":"0x19","ended_ms":1}]}`)
+		}))
+		t.Cleanup(server.Close)
+		h := &cliHarness{t: t}
+		h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String()}
+		h.expect("who /lock", want)
 	}
 }
 
@@ -198,8 +221,8 @@ func TestWhoAllWithAnEarlierRelease(t *testing.T) {
 	defer server.Close()
 	h := &cliHarness{t: t}
 	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String()}
-	h.expect("who -all ann", "session 0x19 of an unknown client expired")
-	h.expect("who -all /rs", "match no known recipe")
+	h.expect("who ann", "session 0x19 of an unknown client expired")
+	h.expect("who /rs", "match no known recipe")
 	h.expect("who /rs -end", "no session was ended")
 }
 
@@ -208,10 +231,10 @@ func TestWhoDeniesAClientOnlyWithACompleteList(t *testing.T) {
 	for _, test := range []struct{ subject, list, want string }{
 		{"10.0.0.1", `"matching":230,` + similar, "showing the first 1 of 230"},
 		{"kafka", `"matching":1001,` + similar, "may be incomplete"},
-		{"kafka", `"missing":[{"member":2,"problem":"no answer"}]`, "no answer"},
+		{"kafka", `"gone":1,"missing":[{"member":2,"problem":"no answer"}]`, "no answer"},
 		{"kafka", `"matching":1,` + similar, "no connected client"},
 		{"10.0.0.0/8", similar, "is a block of addresses"},
-		{"", `"missing":[{"member":2,"problem":"no answer"}]`, "the number of sessions is unknown"},
+		{"", `"uncounted":true,"missing":[{"member":2,"problem":"no answer"}]`, "the number of sessions is unknown"},
 		{"1a2e2aa333c0019", `"session":"0x1a2e2aa333c0019"`, "session 0x1a2e2aa333c0019"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -226,7 +249,7 @@ func TestWhoDeniesAClientOnlyWithACompleteList(t *testing.T) {
 		}))
 		h := &cliHarness{t: t}
 		h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Warn: func(text string) { fmt.Fprintln(&h.out, text) }}
-		h.expect("who -all "+test.subject, test.want)
+		h.expect("who "+test.subject, test.want)
 		if strings.Contains(h.out.String(), "no connected client") != (test.want == "no connected client") {
 			t.Errorf("%s: got:\n%s", test.list, h.out.String())
 		}
