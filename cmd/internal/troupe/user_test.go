@@ -204,7 +204,7 @@ func TestStoredUsersOnAnOpenServer(t *testing.T) {
 	if r := runUser(t, m, "", "", "list"); r.Stdout != "NAME   ROLE   PASSWORDS\nadmin  admin  1\n" {
 		t.Errorf("list: %q, %v", r.Stdout, r.Err)
 	}
-	m.Connect(saslLogin("admin", "lost"))
+	_ = m.Connect(saslLogin("admin", "lost")).Close()
 
 	m.Set("admin.auth=true", "sasl.users=admin", "sasl.passwords=temporary") // the manual's procedure for a lost password
 	m.Restart()

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server/backup/encryption"

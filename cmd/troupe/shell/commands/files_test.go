@@ -68,7 +68,8 @@ func TestOnlyCopyIsNotReplaced(t *testing.T) {
 }
 
 func TestIncompleteExports(t *testing.T) {
-	h, dir := newCLIHarness(t), t.TempDir()
+	h := newCLIHarness(t)
+	dir := t.TempDir()
 	h.expect("create /a", "")
 	h.expect("export /a "+dir+"/a.age", "ends in .age")
 	h.expect("delete -r -export "+dir+"/a.age /a", "ends in .age")
