@@ -118,7 +118,7 @@ done
 refused as_billing "$old" zk1 create /other || fail "the root is open"
 TROUPE_SASL_USER='' refused troupe cli get /zookeeper/config || fail "a client needs no login"
 follow 'Connect clients'
-troupe bench read --warmup 0s -n 10 -c 1 --keys 1
+troupe bench read --servers "$TROUPE_SERVER" --warmup 0s -n 10 -c 1 --keys 1
 
 echo other-password | troupe user add other --subtree /other --password-stdin
 as_other() { TROUPE_SASL_USER=other TROUPE_SASL_PASSWORD=other-password troupe cli "$@"; }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -57,7 +56,7 @@ func (f *flags) bind(c *cobra.Command) {
 		"comma-separated host[:port] of the servers; --server is a synonym")
 	f.access = connect.Add(set, map[string]string{"server": "servers"})
 	acceptServerFlag(set)
-	f.access.Named = os.Getenv("TROUPE_BENCH_FROM_ENV") != "true" // load goes to $TROUPE_SERVER only on request
+	f.access.Named = true // see requireTarget
 	f.access.Complete(c)
 	set.StringVar(&f.cfg.Keys.Root, "root", f.cfg.Keys.Root, "znode under which all keys are created")
 	set.IntVar(&f.cfg.Keys.Count, "keys", f.cfg.Keys.Count, "number of keys")
@@ -161,6 +160,9 @@ func (f *flags) connect(c *cobra.Command) error {
 		return wrongUse(err)
 	}
 	if f.access != nil {
+		if err := requireTarget(c, f.servers); err != nil {
+			return err
+		}
 		f.access.Ask = connect.AskAtTerminal()
 		to, err := f.access.Connection()
 		if err != nil {
@@ -169,8 +171,8 @@ func (f *flags) connect(c *cobra.Command) error {
 		for _, note := range to.Notes {
 			fmt.Fprintln(c.ErrOrStderr(), "warning:", note)
 		}
-		if f.access.Named && !f.oneDocument(c) {
-			warnOfIgnoredServers(c, f.servers, "pass --servers or --context, or set TROUPE_BENCH_FROM_ENV=true")
+		if c.Flags().Changed("context") && !c.Flags().Changed("servers") {
+			return wrongUse(fmt.Errorf("the context %s has no server: pass --servers", to.Context.Name))
 		}
 		f.cfg.Access = client.Access{TLS: to.TLS, SASL: to.SASL, Auth: to.Auth}
 	}

@@ -3,7 +3,10 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -71,33 +74,47 @@ func TestServerFlagAndDefaultPort(t *testing.T) {
 	}
 }
 
-func TestIgnoredServerVariableIsReported(t *testing.T) {
-	for _, c := range []struct {
-		variable, fromEnv, args, server string
-		warns                           bool
-	}{
-		{"zk1", "", "-q", "127.0.0.1:2181", true},
-		{"zk1", "true", "", "zk1:2181", false},
-		{"zk1", "", "-s zk2", "zk2:2181", false},
-		{"zk1", "", "-q --json -", "127.0.0.1:2181", false},
-		{"zk1", "", "--json -", "127.0.0.1:2181", false},
-		{"127.0.0.1:2181", "", "", "127.0.0.1:2181", false},
+func TestEnvironmentNeverSelectsTheServers(t *testing.T) {
+	home := t.TempDir()
+	dir := filepath.Join(home, "troupe")
+	contexts := []byte("[prod]\nserver=zk3\n[web]\nadmin=zk3:8080\n")
+	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "profiles"), contexts, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("XDG_CONFIG_HOME", home)
+	for _, c := range []struct{ variables, args, want string }{
+		{"TROUPE_SERVER=zk1", "", "$TROUPE_SERVER does not select"},
+		{"TROUPE_SERVER=zk1", "-q --json -", "$TROUPE_SERVER does not select"},
+		{"TROUPE_CONTEXT=prod", "", "$TROUPE_CONTEXT does not select"},
+		{"TROUPE_ADMIN=zk1:8080", "", "$TROUPE_ADMIN does not select"},
+		{"TROUPE_SERVER=127.0.0.1:2181 TROUPE_TLS_TRUST_STORE=ca.pem", "", "$TROUPE_SERVER does not select"},
+		{"TROUPE_SERVER=127.0.0.1:2181", "", "[127.0.0.1:2181]"},
+		{"TROUPE_SERVER=zk1", "-s zk2", "[zk2:2181]"},
+		{"TROUPE_SERVER=zk1", "--context prod", "[zk3:2181]"},
+		{"", "--context web", "has no server"},
 	} {
-		t.Setenv("TROUPE_SERVER", c.variable)
-		t.Setenv("TROUPE_BENCH_FROM_ENV", c.fromEnv)
-		var out strings.Builder
-		f, command := &flags{}, &cobra.Command{}
-		command.SetOut(&out)
-		command.SetErr(&out)
-		f.bind(command)
-		if err := command.ParseFlags(strings.Fields(c.args)); err != nil {
-			t.Fatal(err)
-		}
-		if err := f.connect(command); err != nil {
-			t.Fatal(err)
-		}
-		if f.cfg.Servers[0] != c.server || strings.Contains(out.String(), "ignores TROUPE_SERVER="+c.variable) != c.warns {
-			t.Errorf("%+v: got %v and %q", c, f.cfg.Servers, &out)
-		}
+		t.Run(c.variables+" "+c.args, func(t *testing.T) {
+			for pair := range strings.FieldsSeq(c.variables) {
+				name, value, _ := strings.Cut(pair, "=")
+				t.Setenv(name, value)
+			}
+			f, command := &flags{}, &cobra.Command{}
+			f.bind(command)
+			if err := command.ParseFlags(strings.Fields(c.args)); err != nil {
+				t.Fatal(err)
+			}
+			err := f.connect(command)
+			got := fmt.Sprint(f.cfg.Servers)
+			if err != nil {
+				got = err.Error()
+			}
+			if !strings.Contains(got, c.want) || (err != nil && !errors.As(err, new(UsageError))) {
+				t.Errorf("got %s, want %s", got, c.want)
+			}
+		})
+	}
+	t.Setenv("TROUPE_SERVER", "zk1")
+	if _, err := execute("record", filepath.Join(home, "missing", "file"), "--listen", "127.0.0.1:0"); !errors.As(err, new(UsageError)) {
+		t.Errorf("record: %v", err)
 	}
 }

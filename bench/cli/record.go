@@ -85,9 +85,10 @@ func serversOf(name string) (string, error) {
 
 func (f *recordFlags) run(c *cobra.Command, name string) error {
 	c.SilenceUsage = true
-	if f.context == "" {
-		warnOfIgnoredServers(c, f.servers, "pass --servers or --context")
-	} else if !c.Flags().Changed("servers") {
+	if err := requireTarget(c, f.servers); err != nil {
+		return err
+	}
+	if f.context != "" && !c.Flags().Changed("servers") {
 		var err error
 		if f.servers, err = serversOf(f.context); err != nil {
 			return wrongUse(fmt.Errorf("--context: %w", err))

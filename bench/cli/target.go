@@ -11,18 +11,26 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-// warnOfIgnoredServers warns if a command uses its default servers although the environment selects others for the remaining commands.
-func warnOfIgnoredServers(c *cobra.Command, servers, remedy string) {
-	ignored := ""
-	if name, _ := new(connect.Flags).Current(); name != "" { // an unreadable file selects nothing
-		ignored = "the default context " + name
+// requireTarget returns a usage error if a command would use its default servers although the environment selects an ensemble for the
+// other commands. Using that ensemble would put load on production, and ignoring it would measure the wrong servers.
+func requireTarget(c *cobra.Command, servers string) error {
+	if c.Flags().Changed("servers") || c.Flags().Changed("context") {
+		return nil
 	}
-	for _, variable := range []string{"TROUPE_PROFILE", "TROUPE_CONTEXT", "TROUPE_SERVER"} { // in ascending precedence
-		if value := os.Getenv(variable); value != "" {
-			ignored = variable + "=" + value
+	if os.Getenv("TROUPE_SERVER") == servers && os.Getenv("TROUPE_TLS_TRUST_STORE") == "" { // the env file of troupe init sets both
+		return nil
+	}
+	selected := ""
+	if name, _ := new(connect.Flags).Current(); name != "" { // an unreadable file selects nothing
+		selected = "the default context " + name
+	}
+	for _, variable := range []string{"TROUPE_ADMIN", "TROUPE_PROFILE", "TROUPE_CONTEXT", "TROUPE_SERVER"} { // in ascending precedence
+		if os.Getenv(variable) != "" {
+			selected = "$" + variable
 		}
 	}
-	if ignored != "" && !c.Flags().Changed("servers") && os.Getenv("TROUPE_SERVER") != servers {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "warning: this command ignores %s and uses %s; %s\n", ignored, servers, remedy)
+	if selected == "" {
+		return nil
 	}
+	return wrongUse(fmt.Errorf("%s does not select the servers of a benchmark: name them with --servers or --context", selected))
 }
