@@ -56,7 +56,7 @@ func TestCookieBehindAProxy(t *testing.T) {
 // TestCommandsBelowAPrefix uses a proxy that, like nginx, receives a whole body before it contacts the server.
 func TestCommandsBelowAPrefix(t *testing.T) {
 	m := startWithAdmin(t, false)
-	m.Set("stages=feed", "admin.commandURL=/ops")
+	m.Set("stages=feed")
 	m.Restart()
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: m.AdminAddress()})
 	proxy := httptest.NewServer(http.StripPrefix("/zk", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -74,7 +74,7 @@ func TestCommandsBelowAPrefix(t *testing.T) {
 	if r := cmdtest.Run(t, add, "add", "ann", "--password-stdin", "--admin", proxy.URL+"/zk", "--auth", "digest:admin:first"); r.Err != nil {
 		t.Fatal(r.Err)
 	}
-	for _, admin := range []string{proxy.URL + "/zk/", proxy.URL + "/zk/commands", m.AdminAddress() + "/ops", m.AdminAddress() + "/console"} {
+	for _, admin := range []string{proxy.URL + "/zk/", proxy.URL + "/zk/commands"} {
 		if r := cmdtest.Run(t, usercmd.New(), "list", "--admin", admin, "--auth", "digest:admin:first"); !strings.Contains(r.Stdout, "ann") {
 			t.Errorf("--admin %s: %q, %v", admin, r.Stdout, r.Err)
 		}

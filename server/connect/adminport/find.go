@@ -80,6 +80,9 @@ type Port struct {
 // String returns the address of a client port, or the base URL of an admin port.
 func (p *Port) String() string { return strings.TrimPrefix(p.base, clientport.Scheme+"://") }
 
+// HasPrefix reports whether the port's address has a path.
+func (p *Port) HasPrefix() bool { return strings.Count(p.base, "/") > len("//") }
+
 // IsClientPort reports whether requests are sent to a client port.
 func (p *Port) IsClientPort() bool { return p.fallback != nil }
 
@@ -87,7 +90,8 @@ func (p *Port) IsClientPort() bool { return p.fallback != nil }
 // operator requests, it tries DefaultPort on the same hosts, and skips a host on which that port belongs to a different ensemble.
 func Find(ctx context.Context, o Options) (*Port, error) {
 	if o.Admin != "" {
-		return namedPort(ctx, o)
+		base, err := baseURL(o.Admin)
+		return &Port{base: base, http: o.HTTP}, err
 	}
 	p, err := FindClientPort(ctx, o)
 	var none *NotFoundError
@@ -108,37 +112,6 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 		}
 	}
 	return nil, &NotFoundError{errors.Join(none.Tried, joinUnique(tried))}
-}
-
-// pastedRoutes are the routes, besides those of commands and of the console, whose URLs operators pass as the address of the port.
-var pastedRoutes = []string{"", "/status", "/metrics", "/members", "/healthz", "/livez", "/readyz", "/safe-to-stop"}
-
-// namedPort returns the port in o.Admin. A path in that address is the prefix of a proxy, unless it is a route or the server itself does
-// not know it. Dropping a mistyped prefix would send the request to whatever the proxy serves at its root, which may be another ensemble.
-func namedPort(ctx context.Context, o Options) (*Port, error) {
-	base, err := baseURL(o.Admin)
-	_, path, _ := strings.Cut(strings.Replace(o.Admin, "://", "", 1), "/")
-	prefix := "/" + path + "/"
-	for _, end := range []string{"?", "#", "/commands/", "/console/"} {
-		prefix, _, _ = strings.Cut(prefix, end)
-	}
-	prefix = strings.TrimRight(prefix, "/")
-	if err == nil && !slices.Contains(pastedRoutes, prefix) && isPrefix(ctx, o.HTTP, base+prefix) {
-		base += prefix
-	}
-	return &Port{base: base, http: o.HTTP}, err
-}
-
-// isPrefix reports whether a URL may be that of a proxy: it is not admin.commandURL, and no server rejects it without a sign of a proxy.
-func isPrefix(ctx context.Context, c *http.Client, base string) bool {
-	ctx, cancel := dns.WithTimeout(ctx, findTimeout)
-	defer cancel()
-	p := &Port{base: base, http: c}
-	var e *Error
-	if errors.As(p.Get(ctx, "/healthz", nil, nil), &e) && e.Status == http.StatusNotFound && !e.proxied {
-		return false
-	}
-	return p.Get(clientport.Anonymously(ctx), "/ruok", nil, &struct{}{}) != nil
 }
 
 // FindClientPort returns one of the client ports in o.Servers that accepts operator requests, or a *NotFoundError. If a server refuses
@@ -254,20 +227,21 @@ func probe(ctx context.Context, c *http.Client, server string, anyEnsemble bool)
 	return p, nil
 }
 
-// baseURL converts [https://]host:port to a base URL. Other commands accept the address with the path of the admin commands appended,
-// so baseURL accepts a path too and drops it.
+// baseURL converts [https://]host:port[/prefix] to a base URL. The prefix is never dropped, because a proxy may serve another ensemble
+// at its root. The address may end in /commands, as the URL of ZooKeeper's AdminServer does.
 func baseURL(text string) (string, error) {
 	scheme, rest := "http://", strings.TrimPrefix(text, "http://")
 	if secure, ok := strings.CutPrefix(text, "https://"); ok {
 		scheme, rest = "https://", secure
 	}
 	address, _, _ := strings.Cut(rest, "/")
+	prefix := strings.TrimSuffix(strings.TrimRight(rest[len(address):], "/"), "/commands")
 	if scheme == "https://" && (!strings.Contains(address, ":") || strings.HasSuffix(address, "]")) {
 		address += ":443"
 	}
 	host, port, err := net.SplitHostPort(address)
-	if err != nil || host == "" || !isPort(port) {
+	if err != nil || host == "" || !isPort(port) || strings.ContainsAny(prefix, "?#") {
 		return "", fmt.Errorf("--admin %q: expected host:port, for example 127.0.0.1:%s", text, DefaultPort)
 	}
-	return scheme + address, nil
+	return scheme + address + prefix, nil
 }

@@ -21,14 +21,18 @@ const (
 	maxErrorSize = 4 << 10  // maximum size of an error response in bytes
 )
 
+// ErrWrongPrefix reports that a path is unknown to a proxy, or to the server behind an address with a prefix.
+var ErrWrongPrefix = errors.New("check the address and its prefix")
+
+// goNotFound is the body of Troupe's response to an unknown path.
+const goNotFound = "404 page not found"
+
 // Error is an error response from the admin server.
 type Error struct {
 	Status int // HTTP status code
 	Text   string
 	Port   string
 	Code   errcode.Code
-
-	proxied bool // a header of the response names a proxy
 }
 
 // Error implements error.
@@ -96,11 +100,13 @@ func (p *Port) send(ctx context.Context, q request) (*http.Response, error) {
 	by := resp.Header.Get("Server")
 	foreign := by != "" && !strings.HasPrefix(by, "Jetty") && resp.Header.Get("X-Content-Type-Options") == ""
 	if resp.StatusCode == http.StatusNotFound && foreign {
-		return nil, fmt.Errorf("%s: the web server or proxy %q has no path %s: check the address and its prefix", p, by, r.URL.Path)
+		return nil, fmt.Errorf("%s: the web server or proxy %q has no path %s: %w", p, by, r.URL.Path, ErrWrongPrefix)
+	}
+	if resp.StatusCode == http.StatusNotFound && p.HasPrefix() && strings.TrimSpace(string(text)) == goNotFound {
+		return nil, fmt.Errorf("%s: the server has no path %s: %w", p, r.URL.Path, ErrWrongPrefix)
 	}
 	e := &Error{Status: resp.StatusCode, Text: errorText(resp, text), Port: p.String()}
 	e.Code = cmp.Or(errcode.Code(resp.Header.Get(errcode.Header)), errcode.OfText(e.Text))
-	e.proxied = (by != "" && !strings.HasPrefix(by, "Jetty")) || resp.Header.Get("Via") != ""
 	return nil, e
 }
 
@@ -134,7 +140,7 @@ func errorText(resp *http.Response, body []byte) string {
 		return document.Error
 	}
 	switch text := strings.TrimSpace(string(body)); {
-	case resp.StatusCode == http.StatusNotFound && text == "404 page not found":
+	case resp.StatusCode == http.StatusNotFound && text == goNotFound:
 		return "this server does not support " + resp.Request.URL.Path + ": it is not running this release of Troupe"
 	case text != "" && (resp.StatusCode < http.StatusInternalServerError || !strings.HasPrefix(text, "<")):
 		// A gateway's error page adds nothing to its status. In other errors, callers recognize ZooKeeper and proxies by their HTML.

@@ -46,10 +46,7 @@ type notFound struct{ error }
 func (n notFound) Unwrap() error { return n.error }
 
 // admin is one admin server. It may belong to ZooKeeper, which supports only the admin commands and none of Troupe's other routes.
-type admin struct {
-	port     *adminport.Port
-	commands string // the path of the admin commands (admin.commandURL)
-}
+type admin struct{ port *adminport.Port }
 
 // adminAt returns the admin server at [https://]host:port[/path]. The path is a proxy's prefix, or the server's admin.commandURL.
 func (env *Env) adminAt(ctx context.Context, address string) (admin, error) {
@@ -61,9 +58,7 @@ func (env *Env) adminAt(ctx context.Context, address string) (admin, error) {
 	if err != nil {
 		return admin{}, fmt.Errorf("invalid --admin %q: expected host:port, for example %s", config.HideSecrets(address), DefaultAdmin)
 	}
-	_, base, _ := strings.Cut(port.String(), "://")
-	_, path, _ := strings.Cut(o.Admin, base)
-	return admin{port, "/" + cmp.Or(strings.Trim(path, "/"), "commands")}, nil
+	return admin{port}, nil
 }
 
 func (env *Env) httpClient() *http.Client {
@@ -86,7 +81,7 @@ func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	}
 	port, err := adminport.FindClientPort(ctx, adminport.Options{Servers: env.Servers, HTTP: env.httpClient()})
 	if err == nil {
-		return admin{port, "/commands"}, nil
+		return admin{port}, nil
 	}
 	var none *adminport.NotFoundError
 	if !errors.As(err, &none) {
@@ -166,13 +161,19 @@ func (a admin) leads(ctx context.Context) bool {
 // ask runs an admin command and decodes the response into the answer argument. If the response contains an error, ask returns that
 // error.
 func (a admin) ask(ctx context.Context, method, name string, arguments url.Values, answer any) error {
-	path := a.commands + "/" + name
+	path := "/commands/" + name
 	unexpected := func(status int) error {
 		return fmt.Errorf("unexpected response from %s%s (%d %s): this does not look like an admin server",
 			a.port, path, status, http.StatusText(status))
 	}
 	body, err := a.send(ctx, method, path, arguments)
 	var failed *adminport.Error
+	missing := errors.Is(err, adminport.ErrWrongPrefix) || (errors.As(err, &failed) && failed.Status == http.StatusNotFound)
+	if missing && a.port.HasPrefix() { // the path may be admin.commandURL; this request also stays below it
+		failed = nil
+		path = "/" + name
+		body, err = a.send(ctx, method, path, arguments)
+	}
 	var common struct {
 		Error *string
 		Code  errcode.Code `json:"error_code"`
@@ -216,7 +217,7 @@ func (a admin) send(ctx context.Context, method, path string, query url.Values) 
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
 	response, err := a.port.Do(ctx, method, path, query, nil)
-	if errors.As(err, new(*adminport.Error)) || errors.Is(err, connect.ErrUnchanged) {
+	if errors.As(err, new(*adminport.Error)) || errors.Is(err, connect.ErrUnchanged) || errors.Is(err, adminport.ErrWrongPrefix) {
 		return nil, err
 	}
 	if err != nil {

@@ -16,6 +16,10 @@ func TestLeaderVerbs(t *testing.T) {
 	var asked, answer string
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked = r.Method + " " + r.URL.String()
+		if strings.HasPrefix(r.URL.Path, "/ops/commands/") {
+			http.NotFound(w, r)
+			return
+		}
 		fmt.Fprint(w, answer)
 	}))
 	defer admin.Close()
@@ -31,6 +35,7 @@ func TestLeaderVerbs(t *testing.T) {
 		{host + "/ops/", "leader", JSON, `{"is_leader":true,"leader_id":3,"leader_ip":"10.0.0.3","error":null}`,
 			"GET /ops/leader", `{"is_leader":true,"leader_id":3,"leader_ip":"10.0.0.3"}` + "\n"},
 		{host, "leader", Text, `{"error":"server is not initialized"}`, "GET /commands/leader", "server is not initialized"},
+		{host + "/zk", "leader", Text, `<html>`, "GET /zk/commands/leader", "(200 OK): this does not look like"},
 		{host, "leader", Text, `<html>`, "GET /commands/leader", "(200 OK): this does not look like"},
 		{"nowhere", "leader", Text, "", "", `--admin "nowhere": expected host:port`},
 		{host, "move-leader 2", Text, `{"from":3,"to":2,"error":null}`, "POST /commands/move_leader?to=2",
