@@ -115,3 +115,17 @@ func commandPaths(c *cobra.Command) (paths []string) {
 	}
 	return paths
 }
+
+// TestChrootIsRefusedWithAPath covers the commands whose requests know no chroot.
+func TestChrootIsRefusedWithAPath(t *testing.T) {
+	for _, line := range []string{
+		"history /a", "undelete /a --yes", "trace --path /a", "limit add --block --path /a --yes", "limit remove --path /a --yes",
+		"user add ann --subtree /a --yes", "user add ann --share /a --yes", "user add ann --share-read /a --yes",
+		"user remove ann --subtree /a --yes", "backup restore --at 2h --yes",
+	} {
+		_, err := helpOutput(t, strings.Fields(line+" --server 127.0.0.1:1/app")...)
+		if codeOf(err) != 2 || !strings.Contains(err.Error(), "cannot apply the chroot /app") {
+			t.Errorf("troupe %s: %v", line, err)
+		}
+	}
+}

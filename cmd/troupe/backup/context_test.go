@@ -32,12 +32,13 @@ func TestRestoreInAContext(t *testing.T) {
 			t.Errorf("in the context %s: %v", name, err)
 		}
 	}
-	for path, warnings := range map[string]int{"--path=/zookeeper/quota": 1, "--diff": 0} {
-		r := cmdtest.Run(t, New(), "restore", file, "--dry-run", "--context=app", path)
-		if strings.Count(r.Stderr, "ignores the chroot /app") != warnings {
-			t.Errorf("with %s: %v", path, r)
+	for _, scope := range []string{"--path=/config", "--dry-run=false"} {
+		r := cmdtest.Run(t, New(), "restore", file, "--yes", "--context=app", scope)
+		if r.Err == nil || !strings.Contains(r.Err.Error(), "cannot apply the chroot /app") {
+			t.Errorf("with %s: %v", scope, r)
 		}
 	}
+	succeed(t, "save", file+"2", "--context=app")
 }
 
 func TestUndoSaysWhereTheFileIs(t *testing.T) {

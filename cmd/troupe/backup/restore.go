@@ -89,6 +89,7 @@ func newRestore() *cobra.Command {
 		},
 	}
 	f.Flags = operate.Add(c, true)
+	f.Restores = true
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what would change")
 	c.Flags().BoolVar(&f.diff, "diff", false, "with --dry-run, also show the nodes, values and ACLs that differ")
 	c.Flags().BoolVar(&f.keepUsers, "keep-users", false, "keep the current users and limits on clients instead of restoring them")

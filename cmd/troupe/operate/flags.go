@@ -15,6 +15,7 @@ import (
 
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/messages"
@@ -50,6 +51,8 @@ type Flags struct {
 	Admin   string
 	JSON    bool
 	Yes     bool
+	// Restores is set by a command that replaces the whole tree unless it is given a path.
+	Restores bool
 
 	changes   bool // the command modifies the ensemble
 	secure    bool // TLS is configured
@@ -57,7 +60,6 @@ type Flags struct {
 	context   connect.Context
 	confirmed []string // protected contexts named with --confirm
 	agreed    bool     // the change to the protected context has been confirmed
-	noted     bool     // the warning about the chroot has been printed
 }
 
 // Add registers the shared flags on cmd. If the changes argument is true, the command requires confirmation and also gets --yes and
@@ -97,7 +99,9 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	for _, note := range to.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 	}
-	f.noteChroot(cmd)
+	if err := f.checkChroot(cmd); err != nil {
+		return adminport.Options{}, err
+	}
 	f.secure = to.TLS != nil
 	ask := connect.HTTPOptions{
 		TLS: to.TLS, SASL: to.SASL, Credentials: func() []client.Auth { return to.Auth }, NamedAdmin: f.Admin != "",
@@ -106,14 +110,20 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	return f.guard(cmd, to.Context, o)
 }
 
-// noteChroot warns that the path in the arguments of cmd, if there is one, is not relative to the chroot in --server.
-func (f *Flags) noteChroot(cmd *cobra.Command) {
-	_, chroot, _ := client.ParseServers(f.Servers) // guard reports an invalid list
-	if chroot != "" && !f.noted && (cmd.Flags().Changed("path") || strings.Contains(cmd.Use, " PATH")) {
-		f.noted = true
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this command ignores the chroot %s, so its paths start at the ensemble's root\n",
-			messages.Printable(chroot))
+// checkChroot refuses a chroot in --server if cmd has been given a path, or restores. Operator requests know no chroot, so the command
+// would act on other nodes than `troupe cli` shows at that path.
+func (f *Flags) checkChroot(cmd *cobra.Command) error {
+	affected := f.Restores || strings.Contains(cmd.Use, " PATH")
+	cmd.Flags().Visit(func(flag *pflag.Flag) {
+		value, _ := pflag.UnquoteUsage(flag)
+		affected = affected || value == "PATH"
+	})
+	servers, chroot, _ := client.ParseServers(f.Servers) // guard reports an invalid list
+	if chroot == "" || !affected {
+		return nil
 	}
+	return UsageError{Err: fmt.Errorf("%s cannot apply the chroot %s: pass --server %s, and give the full path, starting with %[2]s",
+		cmd.Name(), messages.Printable(chroot), messages.ShellWord(strings.Join(servers, ",")))}
 }
 
 // guard validates the options and makes their HTTP client enforce the safeguards of the context.
