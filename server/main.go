@@ -52,7 +52,11 @@ func Main(args []string, stages ...custom.Spec) int {
 func mainServe(args []string, stages []custom.Spec) int {
 	set := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	f := serveargs.Add(set)
-	switch err := set.Parse(args); {
+	err := set.Parse(args)
+	if err == nil {
+		err = serveargs.CheckEmpty(set, args, len(args))
+	}
+	switch {
 	case errors.Is(err, pflag.ErrHelp):
 		return 0
 	case err != nil:
@@ -97,6 +101,8 @@ func mainWithoutCommand(args []string, stages []custom.Spec) int {
 		return exitWrong
 	case f.NArg() > 1:
 		return exitUsage(withCommandHint(errTooManyFiles, f.Arg(0)))
+	case f.NArg() == 1 && f.Arg(0) == "":
+		return exitUsage(errors.New("the name of the configuration file is empty"))
 	case *help:
 		return printKeys(nil, stages)
 	}

@@ -39,3 +39,11 @@ func TestProfiles(t *testing.T) {
 		}
 	}
 }
+
+func TestMainRefusesEmptyValues(t *testing.T) {
+	for _, args := range [][]string{{"serve", "--help-config", "--data-dir="}, {"serve", "--help-config", ""}, {"--help-config", ""}} {
+		if got := Main(args); got != exitWrong {
+			t.Errorf("%q: exit code %d, want %d", args, got, exitWrong)
+		}
+	}
+}

@@ -81,9 +81,6 @@ func (f *compareFlags) printSaved(c *cobra.Command) error {
 	if len(ignored) > 0 {
 		return wrongUse(fmt.Errorf("--from prints a saved run, so it cannot be combined with %s", strings.Join(ignored, ", ")))
 	}
-	if f.from == "" {
-		return wrongUse(errors.New("--from is empty: specify a results.json"))
-	}
 	saved, err := readResults(c, f.from, func(name string, in io.Reader) (*compare.Comparison, error) {
 		var saved compare.Comparison
 		decoder := json.NewDecoder(in)

@@ -72,7 +72,10 @@ func isScript(command string, names ...string) bool {
 func zkServerArguments(args []string) ([]string, error) {
 	dir := ""
 	if len(args) > 1 && args[0] == "--config" {
-		dir, args = args[1], args[2:]
+		if dir = args[1]; dir == "" {
+			return nil, errors.New("the value of --config is empty")
+		}
+		args = args[2:]
 	}
 	if len(args) == 0 {
 		args = []string{"start-foreground"}

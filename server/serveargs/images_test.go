@@ -47,3 +47,9 @@ func TestArgumentsOfZooKeepersImages(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyConfigurationDirectory(t *testing.T) {
+	if args, err := FromImage([]string{"zkServer.sh", "--config", "", "start"}); err == nil {
+		t.Errorf("got %q, want an error", args)
+	}
+}

@@ -78,8 +78,8 @@ func (*once) Type() string { return "string" }
 
 // Set implements pflag.Value.
 func (o *once) Set(value string) error {
-	if value == "" || *o != "" {
-		return errors.New("specify one value that is not empty; each limit needs its own command")
+	if *o != "" {
+		return errors.New("specify one value; each limit needs its own command")
 	}
 	*o = once(value)
 	return nil

@@ -145,8 +145,6 @@ func (i *initCommand) check(extend bool, hosts int) error {
 		return errors.New("--finish-migration accepts only --out, --plaintext-clients, --anonymous-clients and --cert-logins")
 	case s.EncryptBackups && (extend || (hosts == 0 && (len(changed) > 1 || i.days != defaultDays))):
 		return errors.New("for an existing ensemble, --encrypt-backups accepts only --out, and no HOST")
-	case set.Changed("follow-zookeeper") && !s.following():
-		return errors.New("--follow-zookeeper is empty: list ZooKeeper's servers, for example zk1:2888,zk2:2888,zk3:2888")
 	case i.remove && (i.add || i.observer || len(i.replace) > 0):
 		return errors.New("--remove cannot be used with --add, --observer or --replace")
 	case extend && len(changed) > 0:

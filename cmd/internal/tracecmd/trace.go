@@ -72,8 +72,6 @@ func (o *options) run(c *cobra.Command) error {
 		return operate.UsageError{Err: err}
 	case o.duration < 0:
 		return operate.UsageError{Err: errors.New("--for must not be negative")}
-	case (c.Flags().Changed("save") && o.save == "") || (c.Flags().Changed("from") && o.from == ""):
-		return operate.UsageError{Err: errors.New("--save and --from need a file name")}
 	case o.from != "" && o.duration > 0:
 		return operate.UsageError{Err: errors.New("--for applies only to a live trace, not to --from")}
 	}

@@ -85,7 +85,11 @@ func newCLICommand() *cobra.Command {
 	}
 	help := flags.BoolP("help", "h", false, "show this help")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := flags.Parse(doubleDashes(flags, args)); err != nil {
+		args = doubleDashes(flags, args)
+		if err := checkEmpty(cmd, args); err != nil {
+			return err
+		}
+		if err := flags.Parse(args); err != nil {
 			return cliFlagError(cmd, err)
 		}
 		if *help {

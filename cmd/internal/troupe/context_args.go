@@ -19,11 +19,8 @@ import (
 
 const contextFlag = "context"
 
-// contextName returns the NAME of an argument @NAME.
-func contextName(word string) (name string, ok bool) {
-	name, ok = strings.CutPrefix(word, "@")
-	return name, ok && name != ""
-}
+// contextName returns the NAME of an argument @NAME. The NAME of "@$UNSET" is empty, which checkEmpty rejects.
+func contextName(word string) (name string, ok bool) { return strings.CutPrefix(word, "@") }
 
 func namesContext(word string) bool {
 	_, ok := contextName(word)

@@ -47,7 +47,7 @@ func addHelp(root *cobra.Command, m manual) {
 			switch {
 			case !c.Flags().Changed("man"):
 				return m.help(c, root, args)
-			case manDir == "" || len(args) > 0:
+			case len(args) > 0:
 				return operate.UsageError{Err: errors.New("--man takes a directory and no other arguments")}
 			}
 			return writeManPages(root, manDir)

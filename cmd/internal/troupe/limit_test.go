@@ -192,9 +192,8 @@ func TestLimitUsage(t *testing.T) {
 			t.Errorf("limit %s: %v", args, r.Err)
 		}
 	}
-	for _, args := range []string{"add --block --path /a --user=", "add --block --user a --user b"} {
-		if r := cmdtest.Run(t, limitcmd.New(), strings.Fields(args)...); r.Err == nil || !strings.Contains(r.Err.Error(), "one value") {
-			t.Errorf("limit %s: %v", args, r.Err)
-		}
+	r := cmdtest.Run(t, limitcmd.New(), "add", "--block", "--user", "a", "--user", "b")
+	if r.Err == nil || !strings.Contains(r.Err.Error(), "one value") {
+		t.Errorf("two users: %v", r.Err)
 	}
 }

@@ -130,6 +130,11 @@ func execute(root *cobra.Command, args []string) error {
 	if completeOptions(root, args) {
 		return nil
 	}
+	if c, rest, _ := root.Find(args); c != root && !c.DisableFlagParsing {
+		if err := checkEmpty(c, rest); err != nil {
+			return err
+		}
+	}
 	c, err := root.ExecuteC()
 	if err != nil {
 		return suggesting{err, c}

@@ -246,7 +246,7 @@ func TestTraceObeysRolesAndACLs(t *testing.T) {
 func TestTraceRejectsInvalidFlags(t *testing.T) {
 	for _, args := range []string{
 		"--path=", "--path=app", "--path=/app/", "--session=x", "--session=", "--user=", "--address=host", "--address=10.0.0.1:2181",
-		"--slower=-1s", "--for=-1s", "--from=", "--save=", "--from=file --for=1s",
+		"--slower=-1s", "--for=-1s", "--from=file --for=1s",
 	} {
 		if r := cmdtest.Run(t, tracecmd.New(), strings.Fields(args)...); !errors.As(r.Err, new(operate.UsageError)) {
 			t.Errorf("%s: %v", args, r.Err)

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/suggest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
+	"github.com/troupekeeper/troupe/server/serveargs"
 )
 
 // checkUsage makes all commands below root handle invalid arguments and flags alike: they return a usage error with a suggestion.
@@ -39,6 +40,19 @@ func checkArgs(c *cobra.Command) {
 	for _, below := range c.Commands() {
 		checkArgs(below)
 	}
+}
+
+// checkEmpty returns a usage error if the arguments of c contain an empty value, other than a node's.
+func checkEmpty(c *cobra.Command, args []string) error {
+	c.InitDefaultHelpFlag() // also adds the flags of the parents
+	checked := len(args)
+	if c.DisableFlagParsing || c.Name() == "register" { // the shell checks what follows its verb, and a node's value follows register's path
+		checked = 1
+	}
+	if err := serveargs.CheckEmpty(c.Flags(), args, checked); err != nil {
+		return operate.UsageError{Err: err}
+	}
+	return nil
 }
 
 func given(args []string) string {

@@ -29,6 +29,8 @@ func (p Program) withServe(root *cobra.Command, args []string) []string {
 		return args // probably a misspelled command
 	case *helpConfig:
 		return []string{"serve", "--help-config"}
+	case f.NArg() == 1 && f.Arg(0) == "":
+		return append(serve, "") // without --, so that checkEmpty rejects it
 	}
 	return append(serve, "--", f.Arg(0)) // even an empty name overrides $TROUPE_CONFIG, which server.Main does not read
 }

@@ -67,7 +67,7 @@ func TestCommandsWithBucket(t *testing.T) {
 	})
 	fail(t, "uploaded but not verified", "save", dir+"/unverified.backup", admin)
 	for _, source := range []string{dir + "/large.backup", "large.backup"} {
-		for _, scope := range []string{"--path=", "--path=/app"} {
+		for _, scope := range []string{"--dry-run=false", "--path=/app"} {
 			var err error
 			servertest.Eventually(t, "the server has noticed that the previous upload was aborted", func() bool {
 				err = cmdtest.Run(t, New(), "restore", source, scope, "--yes", admin).Err

@@ -66,7 +66,7 @@ func TestMultiIsAtomic(t *testing.T) {
 		step{`multi "set /m 2" "delete -r /m"`, `Unrecognized option: -r.*operation 2 is invalid.*`},
 		step{`multi "set /m 2" "get /m"`, `multi: "get" is not an operation.*`},
 		step{`multi "set /m '2"`, `multi: unterminated quote.*`},
-		step{`multi ""`, `multi: the input contains no operations.*`},
+		step{`multi " "`, `multi: the input contains no operations.*`},
 		step{"get /m", "1"},
 		step{"get /m/j-0000000000", "a b"},
 	)

@@ -61,6 +61,7 @@ func TestValuesFromOutside(t *testing.T) {
 		{[]string{"multi", "delete /x", "create -file " + file + " /x world:anyone:rw"}, binary},
 		{[]string{"set", "/x", "--", "@file"}, "@file"},
 		{[]string{"set", "/x", "@"}, "@"},
+		{[]string{"set", "/x", ""}, ""},
 		{[]string{"set", "/x", "-5"}, "-5"},
 	} {
 		if code, out := single(t, Options{Servers: addr, In: strings.NewReader(binary)}, c.words...); code != 0 {

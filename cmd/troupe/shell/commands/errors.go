@@ -29,6 +29,8 @@ func (c *Command) ExitCode(err error) int {
 		return 0
 	case errors.As(err, &s):
 		return int(s)
+	case errors.As(err, new(emptyError)): // as in all other commands, so that a script cannot take it for a missing node
+		return 2
 	}
 	if c == nil { // no such verb
 		return 1

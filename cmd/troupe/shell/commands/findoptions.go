@@ -102,7 +102,7 @@ func readSearch(a Arguments, now time.Time) (*search, error) {
 // readName parses a pattern that must match the whole name, as in find(1).
 func (s *search) readName(text string) error {
 	text = strings.ReplaceAll(text, "[!", "[^")
-	if _, err := path.Match(text, ""); err != nil || text == "" {
+	if _, err := path.Match(text, ""); err != nil {
 		return errors.New("invalid pattern: every [ needs a ], and a \\ must be followed by a character")
 	}
 	if s.Name = text; !strings.ContainsAny(text, `*?[\`) {

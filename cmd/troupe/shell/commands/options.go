@@ -135,12 +135,11 @@ func (c *Command) Parse(words []Word) (Arguments, error) {
 // parseWords is like Parse, but accepts any number of positional arguments.
 func (c *Command) parseWords(words []Word) (Arguments, error) {
 	a := Arguments{cmd: c, set: map[string][]string{}}
+	var literal []Word
 	for i := 0; i < len(words); i++ {
 		word := words[i].Text
 		if word == "--" {
-			for _, w := range words[i+1:] {
-				a.add(w.Text, true)
-			}
+			literal = words[i+1:]
 			break
 		}
 		if len(word) < 2 || word[0] != '-' {
@@ -149,19 +148,21 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 		}
 		name, value, inline := strings.Cut(strings.TrimPrefix(word[1:], "-"), "=")
 		opt := cmp.Or(c.option(name), findOption(commonOptions, name))
+		if opt != nil && opt.Value != "" && !inline {
+			if i++; i == len(words) {
+				return a, a.Misuse("Missing argument for option: %s", name)
+			}
+			value = words[i].Text
+		}
 		switch {
 		case opt != nil && opt.Value == "" && !inline:
 			a.set[name] = append(a.set[name], "")
+		case opt != nil && value == "":
+			return a, emptyError{a.Misuse("%s: the value of -%s is empty", c.Name, name)}
 		case opt != nil && *opt == fileOption && inline && len(a.rest) == dataIndex: // a single untrusted value must not select a file
 			return a, a.Misuse("%s: the value %.60q is ambiguous: to store a file, write -file FILE; to store the text, put -- before it",
 				c.Name, word)
 		case opt != nil && opt.Value != "":
-			if !inline {
-				if i++; i == len(words) {
-					return a, a.Misuse("Missing argument for option: %s", name)
-				}
-				value = words[i].Text
-			}
 			a.set[name] = append(a.set[name], value)
 		case c.bundle(word[1:], &a):
 		case isNumber(word):
@@ -175,10 +176,31 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 			return a, &hinted{a.Misuse("Unrecognized option: %s (put -- before data that starts with a dash)", word), c.optionHint(name)}
 		}
 	}
+	empty := a.checkEmpty()
+	for _, w := range literal {
+		a.add(w.Text, true)
+	}
 	a.readOlderForm()
 	a.reserveData()
 	err := a.readForm()
-	return a, err
+	return a, cmp.Or(empty, err)
+}
+
+// emptyError is the usage error for an empty option or argument. That usually comes from an unset shell variable, and the command would
+// take it for an omitted one.
+type emptyError struct{ error }
+
+// Unwrap returns the usage error.
+func (e emptyError) Unwrap() error { return e.error }
+
+// checkEmpty rejects an empty positional argument, other than a node's value.
+func (a Arguments) checkEmpty() error {
+	for i, text := range a.rest {
+		if text == "" && (a.cmd.Argument(i) != DataArgument || a.hasDataFile()) {
+			return emptyError{a.Misuse("%s: argument %d is empty", a.cmd.Name, i+1)}
+		}
+	}
+	return nil
 }
 
 // readOlderForm converts the last argument of ZooKeeper 3.4's forms, such as "get /a watch" and "delete /a 0", to its option. As in zkCli,
