@@ -53,7 +53,8 @@ var remedies = map[string]remedy{
 
 // harmless lists the advised commands that change no data.
 var harmless = []string{
-	"help", "status", "backup list", "backup save", "cli top", "limit list", "user list", "roll --dry-run", "takeover --dry-run",
+	"help", "status", "backup list", "backup save", "cli find", "cli top", "limit list", "user list", "roll --dry-run",
+	"takeover --dry-run",
 }
 
 func TestEachRemedyHasAProcedure(t *testing.T) {
