@@ -91,7 +91,7 @@ func TestWrongValuesNameTheRange(t *testing.T) {
 		"must be zookeeper or troupe":           {"compare", "--only", "etcd"},
 		"key 5: must be 0 to 4":                 {"start", "--keys", "5", "--key", "5", "--", "false"},
 		"find the binary to measure":            {"compare", "--only", "troupe", "--troupe", "/does/not/exist"},
-		"value size -1: must be 0 to":           {"clean", "--size", "-1"},
+		"must be a number of bytes":             {"clean", "--size", "-1"},
 	} {
 		if out, err := execute(arguments...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q\n%s", arguments, err, want, out)
