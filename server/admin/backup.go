@@ -80,13 +80,25 @@ func (a *Server) storedRootACL(r *http.Request) ([]messages.ACL, bool) {
 	return messages.WorldACL(messages.PermAll), true
 }
 
-// ensembleRoute responds to GET /restore?ensemble with the id of the ensemble that a restore would write to, or "" if it has none yet.
+// RestoreTarget describes the ensemble that a restore would write to.
+type RestoreTarget struct {
+	Ensemble string `json:"ensemble"` // its id, or "" if it has none yet
+	// New is the result of restore.Service.IsNew. It is nil if the server is not serving, or runs release 0.7 or earlier.
+	New *bool `json:"new,omitempty"`
+}
+
+// ensembleRoute responds to GET /restore?ensemble.
 func (a *Server) ensembleRoute(w http.ResponseWriter) {
-	id := ""
+	var target RestoreTarget
 	if a.env.Store != nil && a.env.Store.EnsembleID() != 0 {
-		id = a.env.Store.EnsembleID().String()
+		target.Ensemble = a.env.Store.EnsembleID().String()
 	}
-	a.writeJSON(w, http.StatusOK, map[string]string{"ensemble": id})
+	if a.env.Restores != nil {
+		if isNew, ok := a.env.Restores.IsNew(); ok {
+			target.New = &isNew
+		}
+	}
+	a.writeJSON(w, http.StatusOK, target)
 }
 
 // takeBackup takes a backup without a time limit and records the caller in the audit log.

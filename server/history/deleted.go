@@ -93,6 +93,8 @@ func (r *reader) lastDeletion(path string) (*Subtree, error) {
 	var last *run
 	var missing gap
 	runs := map[messages.SessionID]*run{}
+	// An interrupted undelete can leave an empty container, which the server then sweeps. Its repetition must still find the deletion.
+	putBack := false // the node is a container from a put, and no client has written to its subtree since
 	v := visitor{
 		timeout: lineage.LogTimeout,
 		gap: func(g gap) {
@@ -104,8 +106,16 @@ func (r *reader) lastDeletion(path string) (*Subtree, error) {
 		snapshot: func(lineage.Base, bool) error { clear(runs); return nil },
 		txn: func(t *txn) error {
 			eachChange(t, func(c Change, _ []byte) {
+				if !messages.HasPathPrefix(c.Path, path) {
+					return
+				}
+				if c.Path == path && c.Change == Created {
+					putBack = c.PutBack && c.owner.IsContainer()
+				} else if !c.PutBack && c.Swept == "" {
+					putBack = false
+				}
 				switch {
-				case !messages.HasPathPrefix(c.Path, path):
+				case c.Swept != "" && putBack && last != nil:
 					return
 				case c.Change != Deleted:
 					delete(runs, t.Session)

@@ -114,3 +114,20 @@ func TestSweptNodesHaveTheirReason(t *testing.T) {
 		}
 	}
 }
+
+func TestSweepAfterAnInterruptedUndeleteIsIgnored(t *testing.T) {
+	k := newKit(t)
+	container := func(op messages.OpCode) {
+		root, _ := k.state.Tree.LookupString("/")
+		k.do(ann, op, &messages.CreateTxn{Path: "/app", Owner: messages.ContainerOwner, ParentCreates: root.Creates() + 1})
+	}
+	container(messages.OpCreate)
+	k.create(ann, "/app/a", "")
+	k.delete(ann, "/app/a", "/app")
+	container(messages.OpPut)
+	k.do(0, messages.OpDeleteContainer, &messages.DeleteTxn{Path: "/app"})
+	k.expect("after a put", k.find("/app", 0), "/app", "/app/a")
+	container(messages.OpCreate)
+	k.do(0, messages.OpDeleteContainer, &messages.DeleteTxn{Path: "/app"})
+	k.expect("after a create", k.find("/app", 0), "/app")
+}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -62,6 +63,8 @@ type Options struct {
 	FollowerCommit bool // the leader's tree may lack answered writes
 	// Keys decrypts the files in Archive. It may be nil.
 	Keys *encryption.Keys
+	// InitialUsers are the users in users.initialFile. It may be nil.
+	InitialUsers *users.Table
 }
 
 // Service restores backups. It is safe for concurrent use.

@@ -11,3 +11,11 @@ func OtherUsersWarning(names []string) string {
 	return "the source's ACLs admit users that do not own the destination's subtree: " + messages.Printable(strings.Join(names, ", ")) +
 		". If one is a former owner, replace its entries with troupe cli setAcl"
 }
+
+// OtherUsersRisk returns OtherUsersWarning as a list for operate.RequireForce, which is empty if there are no names.
+func OtherUsersRisk(names []string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{OtherUsersWarning(names)}
+}

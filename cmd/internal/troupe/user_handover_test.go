@@ -16,11 +16,16 @@ func TestImportsAndRestoresNameOtherUsers(t *testing.T) {
 	} {
 		a.succeeds(command, "")
 	}
-	for _, command := range []string{
-		"cli import " + dir + "/export /red/a", "undelete --yes /red/a", "backup restore --yes --path /red " + dir + "/backup",
-	} {
+	const named = "do not own the destination's subtree: sasl:blue."
+	a.succeeds("cli delete /red/a", "")
+	a.succeeds("cli import "+dir+"/export /red/a", named)
+	a.wantACL("/red/a", "blue:cdrwa,red:r")
+	for _, command := range []string{"undelete --yes /red/a", "backup restore --yes --path /red " + dir + "/backup"} {
 		a.succeeds("cli delete /red/a", "")
-		a.succeeds(command, "do not own the destination's subtree: sasl:blue.")
+		a.succeeds(command+" --dry-run", named)
+		a.fails(command, named)
+		a.fails("cli stat /red/a", "")
+		a.succeeds(command+" --force", named)
 		a.wantACL("/red/a", "blue:cdrwa,red:r")
 	}
 }

@@ -155,6 +155,7 @@ func TestRestoreReportsQuotas(t *testing.T) {
 	}
 	a.succeeds("backup restore --dry-run "+file, "changes or removes the quota of /red;")
 	a.succeeds("backup restore --dry-run --path /red "+file, "exceeds the quota of /red;")
+	a.fails("backup restore --yes --path /red "+file, "pass --force")
 }
 
 func TestUsersCannotChangeQuotasOrTheRulesOfStages(t *testing.T) {

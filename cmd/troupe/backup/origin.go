@@ -7,48 +7,59 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// warnAboutOrigin prints a warning if the backup file is possibly incomplete or is not known to come from the target ensemble.
-func (r *restoreRun) warnAboutOrigin(ctx context.Context) error {
+// checkOrigin requires --force if the backup file is possibly incomplete, or is not known to come from the target ensemble. A new
+// ensemble accepts the backups of others, because that is how a lost ensemble is rebuilt.
+func (r *restoreRun) checkOrigin(ctx context.Context) error {
 	if r.file == "" {
 		return nil
 	}
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
-	var target struct{ Ensemble string }
+	var target admin.RestoreTarget
 	var refused *adminport.Error
 	err := r.port.Get(ctx, "/restore", url.Values{"ensemble": {""}}, &target)
 	if err != nil && (!errors.As(err, &refused) || refused.Status != http.StatusBadRequest) { // earlier releases respond with 400
 		return err
 	}
-	for _, text := range originWarnings(r.info, target.Ensemble) {
-		fmt.Fprintf(r.cmd.ErrOrStderr(), "warning: %s %s\n", shellQuote(r.file), text)
-	}
-	return nil
+	return r.requireForce(originRisks(shellQuote(r.file), r.info, target))
 }
 
-// originWarnings returns warnings about the origin of a backup. Each warning is phrased to follow the file name. target is the id of
-// the target ensemble, or "" if it has none.
-func originWarnings(info backup.Info, target string) (warnings []string) {
+// originRisks returns the reasons not to restore the backup with the given name.
+func originRisks(name string, info backup.Info, target admin.RestoreTarget) (risks []string) {
+	foreign := ""
 	switch id := info.Ensemble.String(); {
-	case info.Ensemble == 0 && target != "":
-		warnings = append(warnings, "has no ensemble id, so it may come from another ensemble; troupe backup inspect shows its members")
-	case info.Ensemble != 0 && target == "":
-		warnings = append(warnings, fmt.Sprintf("comes from ensemble %s, which may be another ensemble: the target ensemble reports no id", id))
-	case info.Ensemble != 0 && id != target:
-		warnings = append(warnings, fmt.Sprintf("is a backup of another ensemble: it comes from %s, and the target ensemble is %s", id, target))
+	case target.New != nil && *target.New:
+	case info.Ensemble == 0:
+		foreign = "has no ensemble id, so it may come from another ensemble (troupe backup inspect shows its members)"
+	case target.Ensemble == "":
+		foreign = fmt.Sprintf("comes from ensemble %s, and the target ensemble reports no id", id)
+	case id != target.Ensemble:
+		foreign = fmt.Sprintf("is a backup of another ensemble: it comes from %s, and the target ensemble is %s", id, target.Ensemble)
+	}
+	if foreign != "" && target.New == nil {
+		foreign += "; this may be a rebuild, but the server cannot tell, because it is not serving or runs an earlier release"
+	}
+	if foreign != "" {
+		risks = append(risks, name+" "+foreign)
 	}
 	if info.Incomplete {
-		warnings = append(warnings, "is "+incompleteText)
+		risks = append(risks, name+" is "+incompleteText)
 	}
-	return warnings
+	return risks
 }
 
-// connect picks a member on the first call and reuses it, so that the warnings and the restore apply to the same ensemble.
+func (r *restoreRun) requireForce(risks []string) error {
+	return operate.RequireForce(r.cmd, risks, r.flags.force || r.flags.dryRun)
+}
+
+// connect picks a member on the first call and reuses it, so that the checks and the restore apply to the same ensemble.
 func (r *restoreRun) connect(ctx context.Context) (err error) {
 	if r.port == nil {
 		r.port, err = r.flags.Port(ctx, r.cmd)

@@ -7,14 +7,32 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/admin"
 )
 
-func TestOriginWarnings(t *testing.T) {
-	for want, info := range map[string]backup.Info{
-		"": {Ensemble: 10}, "of another ensemble": {Ensemble: 11}, "no ensemble id": {}, "possibly incomplete": {Ensemble: 10, Incomplete: true},
+func TestOriginRisks(t *testing.T) {
+	const id = "000000000000000a"
+	used := admin.RestoreTarget{Ensemble: id, New: new(false)}
+	fresh := admin.RestoreTarget{Ensemble: id, New: new(true)}
+	for _, c := range []struct {
+		info   backup.Info
+		target admin.RestoreTarget
+		want   string
+	}{
+		{backup.Info{Ensemble: 10}, used, ""},
+		{backup.Info{Ensemble: 11}, used, "of another ensemble"},
+		{backup.Info{}, used, "no ensemble id"},
+		{backup.Info{Ensemble: 10, Incomplete: true}, used, "possibly incomplete"},
+		{backup.Info{Ensemble: 11}, fresh, ""},
+		{backup.Info{}, fresh, ""},
+		{backup.Info{Ensemble: 11, Incomplete: true}, fresh, "possibly incomplete"},
+		{backup.Info{Ensemble: 10}, admin.RestoreTarget{Ensemble: id}, ""},
+		{backup.Info{Ensemble: 11}, admin.RestoreTarget{Ensemble: id}, "may be a rebuild"},
+		{backup.Info{Ensemble: 11}, admin.RestoreTarget{}, "reports no id"},
 	} {
-		if got := strings.Join(originWarnings(info, "000000000000000a"), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%+v: %q, want %q", info, got, want)
+		got := strings.Join(originRisks("b", c.info, c.target), "\n")
+		if !strings.Contains(got, c.want) || (c.want == "" && got != "") {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }

@@ -3,6 +3,7 @@
 package backup
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -62,20 +63,8 @@ func TestRebuildFromTheStatus(t *testing.T) {
 func TestRestoreKeepsUsersAndLimits(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "b")
-	start := func(password string) *servertest.Member {
-		initial := filepath.Join(t.TempDir(), "initial")
-		if err := os.WriteFile(initial, must[[]byte](t)(users.Initial("admin", password)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		m := servertest.Standalone(t, "users.initialFile="+initial)
-		c := m.Connect()
-		servertest.Eventually(t, "the users are stored", func() bool {
-			_, err := c.Exists(t.Context(), messages.UsersTablePath)
-			return errors.Is(err, messages.ErrNoAuth)
-		})
-		return m
-	}
-	then, now := start("old"), start("new")
+	then := startWithAdmin(t, "old")
+	now := startWithAdmin(t, "new")
 	succeed(t, "save", file, "--admin", then.AdminAddress(), "--auth", "digest:admin:old")
 	r := now.HTTP("POST", "/limits", `{"action":"add","user":"batch","block":true}`, "Authorization", "digest admin:new")
 	if r.Status != http.StatusOK {
@@ -115,6 +104,45 @@ func TestRestoreKeepsUsersAndLimits(t *testing.T) {
 		if r.Err != nil || !strings.Contains(r.Stderr, warning) {
 			t.Errorf("%s in a rebuild: %v", mode, r)
 		}
+	}
+}
+
+func TestBackupOfAnotherEnsembleNeedsForce(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "b")
+	succeed(t, "save", file, "--admin", servertest.Standalone(t).AdminAddress())
+	m := startWithAdmin(t, "first")
+	changeUser(t, m, "first", users.Change{Action: "add", Name: "ann", Password: must[users.Password](t)(users.NewPassword("ann", "x"))})
+	restore := []string{"restore", file, "--admin", m.AdminAddress(), "--auth", "digest:admin:first"}
+	succeed(t, append(restore, "--dry-run")...)
+	fail(t, "is a backup of another ensemble", append(restore, "--yes")...)
+	fail(t, "is a backup of another ensemble", append(restore, "--yes", "--path=/")...)
+	succeed(t, append(restore, "--yes", "--path=/", "--force")...)
+	changeUser(t, m, "first", users.Change{Action: "remove", Name: "ann"})
+	succeed(t, append(restore, "--yes")...)
+}
+
+// startWithAdmin starts a standalone server, and waits until it has stored its first admin.
+func startWithAdmin(t *testing.T, password string, keys ...string) *servertest.Member {
+	t.Helper()
+	initial := filepath.Join(t.TempDir(), "initial")
+	if err := os.WriteFile(initial, must[[]byte](t)(users.Initial("admin", password)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m := servertest.Standalone(t, append(keys, "users.initialFile="+initial)...)
+	c := m.Connect()
+	servertest.Eventually(t, "the users are stored", func() bool {
+		_, err := c.Exists(t.Context(), messages.UsersTablePath)
+		return errors.Is(err, messages.ErrNoAuth)
+	})
+	return m
+}
+
+func changeUser(t *testing.T, m *servertest.Member, adminPassword string, change users.Change) {
+	t.Helper()
+	body := must[[]byte](t)(json.Marshal(change))
+	if r := m.HTTP("POST", "/users", string(body), "Authorization", "digest admin:"+adminPassword); r.Status != http.StatusOK {
+		t.Fatalf("user %s %s: %d %s", change.Action, change.Name, r.Status, r.Body)
 	}
 }
 

@@ -28,10 +28,10 @@ import (
 const restoreLong = `Replaces all data of a running ensemble with a backup or with the state at an earlier point in time. The command
 can be sent to any member and requires the admin role.
 
-It first lists the nodes that the restore would add, change and delete, and prompts for confirmation; --dry-run stops after the list. The
-leader then saves the current data and replaces it. Data, ACLs and timestamps come from the backup; versions, zxids and sequence numbers
-continue above any value that clients have seen. All sessions expire. If a member is unreachable, new sessions and this command wait until
-the old sessions have timed out. The ensemble's membership does not change.
+It first lists the changes, and prompts for confirmation. The leader then saves the current data and replaces it. Data, ACLs and
+timestamps come from the backup; versions, zxids and sequence numbers continue above any value that clients have seen. All sessions
+expire. If a member is unreachable, new sessions and this command wait until the old sessions have timed out. The membership does not
+change.
 
 FILE may be an s3:// URL, a pipe or "-" (standard input, which requires --yes or --dry-run), and may be compressed with gzip or
 encrypted. If this machine has no such file, FILE may be a name that "troupe backup list" shows; the ensemble then reads it from its
@@ -43,11 +43,8 @@ and archived logs there, or the state that --at selects.
 --keep-users keeps the current users, passwords, roles and limits on clients. Use it to undo a mistake in the data. Omit it to rebuild an
 ensemble that has lost its disks, because the new ensemble has only its first admin.
 
---dry-run --diff also shows the first nodes that differ, with excerpts of their current and restored values.
-
 --at restores the state at a point in time instead of a file, using the leader's own logs and snapshots and the backups in backup.dir.
---path restores only one subtree, node by node, and keeps sessions and their ephemeral nodes. If a subtree restore is interrupted, run the
-command again to resume it.
+--path restores only one subtree, node by node, and keeps sessions and their ephemeral nodes. If it is interrupted, repeat it.
 
 Exit codes: 0 restored, or previewed with --dry-run; 1 not restored, or the outcome is not known; 2 usage error.`
 
@@ -55,6 +52,7 @@ type restoreFlags struct {
 	*operate.Flags
 	dryRun    bool
 	diff      bool
+	force     bool
 	keepUsers bool
 	at        string
 	path      string
@@ -92,6 +90,8 @@ func newRestore() *cobra.Command {
 	f.Restores = true
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what would change")
 	c.Flags().BoolVar(&f.diff, "diff", false, "with --dry-run, also show the nodes, values and ACLs that differ")
+	c.Flags().BoolVar(&f.force, "force", false, "accept a possibly incomplete backup or another ensemble's, and a --path that exceeds a "+
+		"quota or admits other users")
 	c.Flags().BoolVar(&f.keepUsers, "keep-users", false, "keep the current users and limits on clients instead of restoring them")
 	c.Flags().StringVar(&f.at, "at", "", "restore the state at a point in time: 03:12, \"2026-01-31 03:12\", 2h (ago), or a zxid such as "+
 		"0x100000005")
@@ -125,7 +125,7 @@ func (r *restoreRun) execute(ctx context.Context, args []string) error {
 		return err
 	}
 	defer r.close()
-	if err := r.warnAboutOrigin(ctx); err != nil {
+	if err := r.checkOrigin(ctx); err != nil {
 		return err
 	}
 	if r.flags.path != "" {

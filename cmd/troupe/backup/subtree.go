@@ -26,14 +26,17 @@ func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
-	if r.flags.dryRun || !r.flags.Yes {
-		plan, err := r.requestSubtree(ctx, path, true)
-		if err != nil {
-			return err
-		}
-		if r.flags.dryRun {
-			return r.printDryRun(plan, plan.Details, plan.Added+plan.Changed+plan.Deleted, func(w io.Writer) { writeSubtree(w, plan) })
-		}
+	plan, err := r.requestSubtree(ctx, path, true)
+	if err != nil {
+		return err
+	}
+	if err := r.requireForce(subtreeRisks(plan)); err != nil {
+		return err
+	}
+	if r.flags.dryRun {
+		return r.printDryRun(plan, plan.Details, plan.Added+plan.Changed+plan.Deleted, func(w io.Writer) { writeSubtree(w, plan) })
+	}
+	if !r.flags.Yes {
 		writeSubtree(r.cmd.ErrOrStderr(), plan)
 		if err := r.flags.Confirm(r.cmd, "Restore "+messages.Printable(path)+" while clients are active?"); err != nil {
 			return err
@@ -44,6 +47,15 @@ func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 		return err
 	}
 	return r.flags.Print(r.cmd, done, func(w io.Writer) { writeSubtree(w, done) })
+}
+
+// subtreeRisks returns the reasons not to execute a plan.
+func subtreeRisks(plan *admin.SubtreeRestore) []string {
+	risks := admincall.OtherUsersRisk(plan.OtherUsers)
+	for _, path := range plan.ExceededQuotas {
+		risks = append(risks, "the backup exceeds the quota of "+messages.Printable(path)+"; raise it first, or the restore can stop midway")
+	}
+	return risks
 }
 
 // requestSubtree sends the request and reads progress reports until the final one.
@@ -60,10 +72,6 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 	for in := json.NewDecoder(resp.Body); ; {
 		next := &admin.SubtreeRestore{}
 		err := in.Decode(next)
-		if len(next.OtherUsers) > 0 && (next.Finished || next.Error != "") {
-			p.Done()
-			fmt.Fprintln(r.cmd.ErrOrStderr(), "warning:", admincall.OtherUsersWarning(next.OtherUsers))
-		}
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("the response from %s was interrupted, so the subtree may be only partly restored; run the same command to "+
@@ -85,9 +93,6 @@ func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
 	fmt.Fprintf(w, "Under %s, %s %s, %d changed and %d deleted.\n",
 		messages.Printable(s.Path), operate.Count(s.Added, "node"), verb, s.Changed, s.Deleted)
 	writeMetadataOnly(w, s.Changed, s.Details)
-	for _, path := range s.ExceededQuotas {
-		fmt.Fprintf(w, "warning: the backup exceeds the quota of %s; raise it first, or the restore can stop midway\n", messages.Printable(path))
-	}
 	if s.Kept > 0 {
 		fmt.Fprintf(w, "Ephemeral nodes and their ancestors are kept although they are not in the backup: %d.\n", s.Kept)
 	}

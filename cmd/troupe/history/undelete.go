@@ -35,7 +35,7 @@ const undeleteExample = `  troupe undelete /app --dry-run
 // NewUndelete returns the undelete command.
 func NewUndelete() *cobra.Command {
 	var as, at string
-	var dryRun bool
+	var dryRun, force bool
 	cmd := &cobra.Command{
 		Use: "undelete PATH", Short: "Restore a deleted node and its descendants", Long: undeleteLong, Example: undeleteExample,
 		Args: cobra.ExactArgs(1),
@@ -43,6 +43,7 @@ func NewUndelete() *cobra.Command {
 	f := operate.Add(cmd, true)
 	set := cmd.Flags()
 	set.BoolVar(&dryRun, "dry-run", false, "only show what would be restored")
+	set.BoolVar(&force, "force", false, "accept ACLs that admit other users to a private subtree")
 	set.StringVar(&as, "as", "", "restore to this path instead of the original one")
 	set.StringVar(&at, "at", "", "restore the state right after the transaction with this zxid, for example 0x100000005")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -66,11 +67,14 @@ func NewUndelete() *cobra.Command {
 			values.Set("dry_run", strconv.FormatBool(dryRun))
 			return undelete(ctx, port, values, cmd.ErrOrStderr())
 		}
+		plan, err := request(true)
+		if err != nil {
+			return err
+		}
+		if err := operate.RequireForce(cmd, admincall.OtherUsersRisk(plan.OtherUsers), force || dryRun); err != nil {
+			return err
+		}
 		if dryRun || !f.Yes {
-			plan, err := request(true)
-			if err != nil {
-				return err
-			}
 			if dryRun || plan.Missing+plan.Behind == 0 {
 				return f.Print(cmd, &plan, func(w io.Writer) { printPlan(w, &plan) })
 			}
@@ -110,9 +114,6 @@ func undelete(ctx context.Context, port *adminport.Port, values url.Values, prog
 	for lines := json.NewDecoder(resp.Body); ; {
 		var last admin.Undeletion
 		err := lines.Decode(&last)
-		if len(last.OtherUsers) > 0 && (last.Finished || last.Error != "") {
-			fmt.Fprintln(progress, "warning:", admincall.OtherUsersWarning(last.OtherUsers))
-		}
 		switch {
 		case err != nil:
 			return last, fmt.Errorf("%s: the response ended early, so only some nodes may have been restored; run the same command to resume: %w",

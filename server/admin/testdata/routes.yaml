@@ -163,7 +163,7 @@
       parameters: {ranges: add the ranges that a point-in-time restore covers}
     GET /restore:
       help: Reports whether a restore has been applied, for a caller that lost its connection.
-      parameters: {zxid: the `restore_zxid` that the leader reported, ensemble: return the ensemble's id instead}
+      parameters: {zxid: the `restore_zxid` that the leader reported, ensemble: return the ensemble's id and whether it is `new`}
     POST /restore:
       help: Replaces all data with the backup in the request body.
       parameters:

@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/jobs"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
+	"github.com/troupekeeper/troupe/server/internal/userstore"
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
@@ -33,6 +34,10 @@ func Start(env *command.Environment) (feature.Parts, error) {
 		return feature.Parts{}, env.Config.Wrong("backup.keyFile", err.Error())
 	}
 	env.BackupKeys = keys
+	initial, err := userstore.ReadInitial(env.Config)
+	if err != nil {
+		return feature.Parts{}, err
+	}
 	s, system := server{env}, env.Runtime.System
 	env.Backups = backup.New(backup.Options{
 		Members: env.Members, Root: system.Root, View: env.View, Leader: s.leader, Release: env.Build.Version,
@@ -47,7 +52,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 		Store: env.Store, FS: env.FS, Dir: path.Join(env.Config.Data.Dir, "troupe", "backups"), Archive: env.Config.Backup.Dir,
 		Clock: env.Runtime.Clock, Release: env.Build.Version, Backups: env.Backups, Keeper: env.Keeper, Connect: s.connect,
 		Stalled: func() bool { return env.Runtime.DiskStall().Stalled }, Clients: s.clients, FollowerCommit: env.Config.Ensemble.FollowerCommit,
-		Keys: keys,
+		Keys: keys, InitialUsers: initial,
 	})
 	return feature.Parts{Stop: env.Backups.TrackTimelines(env.Runtime)}, nil
 }

@@ -46,8 +46,8 @@ type store struct {
 	saving sync.Mutex // guards the copy in the data directory
 }
 
-// readInitial returns the users in users.initialFile, or nil if the key is not set.
-func readInitial(c *config.Config) (*users.Table, error) {
+// ReadInitial returns the users in users.initialFile, or nil if the key is not set.
+func ReadInitial(c *config.Config) (*users.Table, error) {
 	if c.SASL.InitialUsers == "" {
 		return nil, nil
 	}
@@ -69,7 +69,7 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 		return p, nil
 	}
 	s := &store{env: env, directory: scheme.Users, log: env.Runtime.Log.With().Str("component", "users").Logger()}
-	if s.seed, err = readInitial(env.Config); err != nil {
+	if s.seed, err = ReadInitial(env.Config); err != nil {
 		return p, err
 	}
 	s.setBeforeServing()
