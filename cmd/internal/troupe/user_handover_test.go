@@ -29,3 +29,23 @@ func TestImportsAndRestoresNameOtherUsers(t *testing.T) {
 		a.wantACL("/red/a", "blue:cdrwa,red:r")
 	}
 }
+
+func TestTransfersRefuseOtherUsers(t *testing.T) {
+	t.Parallel()
+	a := startApplications(t, 1)
+	export := t.TempDir() + "/export"
+	for _, command := range []string{
+		"user add red --password-stdin --subtree /red", "cli create /red/a v sasl:blue:cdrwa,sasl:red:r", "cli export /red/a " + export,
+	} {
+		a.succeeds(command, "")
+	}
+	const others = "do not own the destination's subtree: sasl:blue."
+	a.succeeds("cli import -dry-run "+export+" /red/preview", others)
+	a.succeeds("cli import -acl sasl:red:cdrwa,sasl:blue:r "+export+" /red/chosen", "1 added")
+	for _, command := range [][2]string{{"import", export}, {"copy", "/red/a"}, {"move", "/red/a"}} {
+		paths := " " + command[1] + " /red/" + command[0]
+		a.fails("cli "+command[0]+paths, "Pass -f")
+		a.fails("cli get /red/"+command[0], "does not exist")
+		a.succeeds("cli "+command[0]+" -f"+paths, others)
+	}
+}

@@ -87,6 +87,19 @@ func (env *Env) Consent(c Change) error {
 	return connect.ErrUnchanged
 }
 
+// insist returns an error unless the user accepts a harm, with -f or at a prompt. A dry run never prompts.
+func (env *Env) insist(a Arguments, harm error) error {
+	switch {
+	case a.has("f"):
+		env.warn(harm.Error())
+	case env.Confirm == nil || a.has("dry-run"):
+		return fmt.Errorf("Nothing was changed: %w. Pass -f to continue anyway", harm)
+	case !env.Confirm(harm.Error() + ". Continue anyway? (y/N) "):
+		return connect.ErrUnchanged
+	}
+	return nil
+}
+
 // find returns a context that was opened earlier. An unknown context is treated as protected.
 func (c *Contexts) find(name string) connect.Context {
 	for _, of := range c.opened {

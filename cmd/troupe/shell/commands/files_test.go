@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -83,6 +84,34 @@ func TestIncompleteExports(t *testing.T) {
 	h.expect("export /masked "+dir+"/masked", "error: 1 node is exported without password hashes")
 	h.expect("delete -r -export "+dir+"/undo /masked", "error: Nothing was deleted")
 	h.expect("delete -r -f -export "+dir+"/undo /masked", "1 node deleted")
+}
+
+func TestImportRefusesAWrongNodeCount(t *testing.T) {
+	h := newCLIHarness(t)
+	expect := func(command, want string) {
+		t.Helper()
+		h.env.In = strings.NewReader(`{"format":"troupe-export/1"}` + "\n" + `{"path":"."}` + "\n" + `{"nodes":2}`)
+		h.expect(command, want)
+	}
+	h.env.Confirm = nil
+	expect("import - /a", "Pass -f")
+	expect("import -f - /a", "1 added")
+	h.env.Confirm = func(string) bool { return false }
+	expect("import - /b", "error: ")
+	h.env.Confirm = func(string) bool { return true }
+	expect("import -dry-run - /b", "Pass -f")
+	expect("import -f -delete - /b", "error: ")
+	expect("import - /b", "1 added")
+}
+
+func TestTTLAcceptsAUnit(t *testing.T) {
+	a, err := createCommand().Parse([]Word{{Text: "-t"}, {Text: "7d"}, {Text: "/a"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o, err := createOptions(a); err != nil || o.TTL != 7*24*time.Hour {
+		t.Errorf("got %v, %v", o.TTL, err)
+	}
 }
 
 func TestImportFindsAValueAboveTheLimit(t *testing.T) {

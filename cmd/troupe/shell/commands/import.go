@@ -48,10 +48,9 @@ func runImport(ctx context.Context, env *Env, a Arguments) error {
 		if a.has("delete") {
 			return err
 		}
-		if errors.Is(err, subtree.ErrPart) && !a.has("f") {
-			return fmt.Errorf("Nothing was changed: %w. Pass -f to import the other nodes", err)
+		if err := env.insist(a, err); err != nil {
+			return err
 		}
-		env.warn(err.Error())
 	}
 	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()

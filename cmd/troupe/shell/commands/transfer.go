@@ -79,8 +79,8 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 			err = fmt.Errorf("Nothing was changed: %w", &explained{err})
 		}
 	}
-	if err == nil && len(p.OtherUsers) > 0 {
-		t.env.warn(admincall.OtherUsersWarning(p.OtherUsers))
+	if err == nil {
+		err = t.checkOtherUsers(p)
 	}
 	if err != nil || each == nil {
 		return p, err
@@ -89,6 +89,19 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 		return nil, err
 	}
 	return p, t.env.printNote("nothing was changed; planned: " + t.describe(p))
+}
+
+// checkOtherUsers refuses ACLs of the source that would open a private subtree to other users. A dry run only names them.
+func (t *transfer) checkOtherUsers(p *subtree.Plan) error {
+	if len(p.OtherUsers) == 0 || t.a.has("acl") {
+		return nil
+	}
+	harm := admincall.OtherUsersWarning(p.OtherUsers)
+	if t.a.has("dry-run") {
+		t.env.warn(harm)
+		return nil
+	}
+	return t.env.insist(t.a, errors.New(harm))
 }
 
 // printNote prints a line in text format. In other formats it becomes a warning, so that it does not mix with the results.
