@@ -1,6 +1,7 @@
 package takeover
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -111,9 +112,10 @@ type Service struct {
 	watcher   *periodic.Task
 	inquired  uint32 // the last epoch in which the watcher learned that no member has taken over
 
-	mu      sync.Mutex
-	ended   messages.Zxid // ZooKeeper's last zxid as reported by the takeover command; 0 if none
-	endedAt time.Time
+	mu        sync.Mutex
+	zkMembers string        // the last Following.Members that was reported
+	ended     messages.Zxid // ZooKeeper's last zxid as reported by the takeover command; 0 if none
+	endedAt   time.Time
 }
 
 // Start creates the service, which handles calls from other members until Close.
@@ -170,6 +172,9 @@ func (s *Service) state(readDisk bool) State {
 		TickMs: s.o.Session.Tick.Milliseconds(), SyncLimit: int64(s.o.SyncLimit),
 		MinSessionMs: s.o.Session.MinTimeout.Milliseconds(), MaxSessionMs: s.o.Session.MaxTimeout.Milliseconds(),
 	}
+	if a.Following != nil {
+		s.recallMembers(a.Following, a.TakenOver())
+	}
 	if now.Phase == zab.PhaseBroadcast && (a.Following == nil || a.TakenOver()) {
 		a.Leader = now.Leader
 	}
@@ -181,6 +186,17 @@ func (s *Service) state(readDisk bool) State {
 		a.AboveQuota = s.o.AboveQuota(stored)
 	}
 	return a
+}
+
+// recallMembers keeps ZooKeeper's members in the report after the takeover, so that a repeated troupe takeover can check that they are
+// down. A restart forgets them.
+func (s *Service) recallMembers(f *Following, takenOver bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.zkMembers = cmp.Or(f.Members, s.zkMembers)
+	if takenOver {
+		f.Members = s.zkMembers
+	}
 }
 
 // noteEnd records ZooKeeper's last zxid. Zero clears it because ZooKeeper resumes.

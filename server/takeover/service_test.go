@@ -145,6 +145,21 @@ func TestAllTakeOver(t *testing.T) {
 	}
 }
 
+func TestZooKeepersMembersAreReportedAfterTheTakeover(t *testing.T) {
+	const theirs = "server.1=zk1:2888:3888:participant;2181"
+	f := newMembers(t)[0]
+	f.mu.Lock()
+	f.status.Following.Members = theirs
+	f.mu.Unlock()
+	r, err := f.TakeOver(t.Context(), Zxid(end))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := r.Members[0].State; !s.TakenOver() || s.Following.Members != theirs {
+		t.Errorf("got %+v", s.Following)
+	}
+}
+
 // TestNoEarlyTakeover checks that no order is sent while a member still follows a ZooKeeper leader or too few members have the complete
 // history.
 func TestNoEarlyTakeover(t *testing.T) {

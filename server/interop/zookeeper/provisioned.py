@@ -49,8 +49,8 @@ class Site:
         return done.stdout
 
     def take_over(self):
-        eventually(lambda: self.shell("troupe takeover --dry-run").returncode == 0, "troupe takeover --dry-run succeeds", 60)
-        self.must('troupe takeover --yes --hook "$1"', HOOK)
+        eventually(lambda: self.shell("troupe takeover --force --dry-run").returncode == 0, "troupe takeover --dry-run succeeds", 60)
+        self.must('troupe takeover --force --yes --hook "$1"', HOOK)
         serve_alone(self.old, self.members)
 
     def in_sync(self, count):

@@ -32,7 +32,7 @@ def followed(name, release="3.8", know=("new", "old,new")):
 
 def take_over(old, new, trouble="", code=0):
     """Runs the command with a hook, as an operator's script would; `trouble` is one more command for the shell of each step."""
-    where = ("takeover", "--server", new.hosts, "--admin", new[0].http, "--zookeeper", old.hosts)
+    where = ("takeover", "--server", new.hosts, "--admin", new[0].http, "--zookeeper", old.hosts, "--force")
     if any(server.mode() == "leader" for server in old):
         eventually(lambda: run(*where, "--dry-run").returncode == 0, "troupe takeover --dry-run is content", 60)
     return troupe(*where, "--yes", "--hook", HOOK + trouble, code=code)

@@ -99,9 +99,8 @@ func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) 
 	at, known := r.Ended()
 	isAlive := m.isAlive(l.ZooKeeper)
 	switch followed := r.Followed(); {
-	case r.Leader() != 0:
+	case r.Leader() != 0 && (err == nil || flag == ""):
 		l.Stage, l.Zxid = TakenOver, at.String()
-		m.noteRestarted(l)
 		return l, nil
 	case err != nil && flag == "" && !slices.ContainsFunc(r.Members, followsZooKeeper):
 		l.explainNotFollowing(false)
@@ -126,7 +125,7 @@ func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) 
 	default:
 		l.Zxid = followed.Zxid.String()
 		m.checkZooKeeper(l, followed)
-		l.noteClients()
+		l.checkClients(m.force)
 		m.settings(ctx, l)
 		l.checkTroupe(times, followed)
 		l.checkQuotas()
@@ -157,16 +156,6 @@ func (m *migration) isAlive(sights []Sight) bool {
 		}
 	}
 	return answer*2 > m.votes()
-}
-
-// noteRestarted adds a note for each ZooKeeper process that is running after the takeover.
-func (m *migration) noteRestarted(l *Look) {
-	for _, s := range l.ZooKeeper {
-		if !isGone(s) {
-			l.note("%s %s: stop that ZooKeeper server and disable its unit, or clients may read stale data from it",
-				s.Client, describePresence(s.Presence))
-		}
-	}
 }
 
 func followsZooKeeper(m takeover.Member) bool { return m.State != nil && m.State.Following != nil }
@@ -228,8 +217,8 @@ func (m *migration) checkZooKeeper(l *Look, followed *takeover.Following) {
 	}
 }
 
-// noteClients adds a note if clients still use ZooKeeper. They are not an obstacle, because they may also know Troupe's addresses.
-func (l *Look) noteClients() {
+// checkClients blocks the takeover while clients use ZooKeeper. Only the operator knows whether they also have Troupe's addresses.
+func (l *Look) checkClients(force bool) {
 	var total int64
 	var where []string
 	for _, s := range l.ZooKeeper {
@@ -240,10 +229,16 @@ func (l *Look) noteClients() {
 			l.note("%s does not report how many clients use it", s.Client)
 		}
 	}
-	if total > 0 {
-		l.note("ZooKeeper still has %s (%s): clients that know only its addresses will lose their sessions in the takeover",
-			messages.Plural(total, "client"), strings.Join(where, ", "))
+	if total == 0 {
+		return
 	}
+	harm := fmt.Sprintf("ZooKeeper still has %s (%s): clients that know only its addresses will lose their sessions in the takeover",
+		messages.Plural(total, "client"), strings.Join(where, ", "))
+	if force {
+		l.note("%s", harm)
+		return
+	}
+	l.obstacle("%s. Move them, or pass --force if they also know Troupe's addresses", harm)
 }
 
 // sameTerm reports whether a ZooKeeper leader that reports the given zxid could be the leader that the Troupe servers follow.

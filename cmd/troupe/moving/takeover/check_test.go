@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
@@ -75,7 +76,7 @@ func TestLook(t *testing.T) {
 			w.kill("zk1", "zk2", "zk3")
 			w.taken[1], w.taken[2], w.taken[3] = true, true, true
 		}, TakenOver, "server 3 is the leader"},
-		"it was started again": {func(w *world) { w.taken[1], w.taken[2], w.taken[3] = true, true, true }, TakenOver, "stop that ZooKeeper"},
+		"it was started again": {func(w *world) { w.taken = map[messages.ServerID]bool{1: true, 2: true, 3: true} }, TakenOver, "2181   leader"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -160,13 +161,16 @@ func TestRemainingClientsAreCounted(t *testing.T) {
 				s.Client = address
 				return s
 			}
-			l, err := w.migration.check(t.Context(), all, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			notes := strings.Join(l.Notes, "\n")
-			if l.Stage != Ready || !strings.Contains(notes, want) || (want == "" && strings.Contains(notes, "client")) {
-				t.Errorf("%q: %s with the notes %s", reply, l.Stage, notes)
+			for _, w.force = range []bool{false, true} {
+				l, err := w.migration.check(t.Context(), all, 0)
+				if err != nil {
+					t.Fatal(err)
+				}
+				notes := strings.Join(append(l.Notes, l.Obstacles...), "\n")
+				ready := w.force || follower.clients == 0
+				if (l.Stage == Ready) != ready || !strings.Contains(notes, want) || (want == "" && strings.Contains(notes, "client")) {
+					t.Errorf("%q, force %t: %s with the notes %s", reply, w.force, l.Stage, notes)
+				}
 			}
 		})
 	}

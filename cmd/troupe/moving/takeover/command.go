@@ -50,6 +50,7 @@ type command struct {
 	hook      string
 	zxid      string
 	dryRun    bool
+	force     bool
 }
 
 // New returns the takeover command.
@@ -70,6 +71,7 @@ func New() *cobra.Command {
 		"later) lists them in its configuration")
 	set.StringVar(&c.hook, "hook", "", "shell command that freezes, thaws or kills a ZooKeeper member")
 	set.BoolVar(&c.dryRun, "dry-run", false, "only check readiness; change nothing")
+	set.BoolVar(&c.force, "force", false, "continue although ZooKeeper has clients")
 	set.StringVar(&c.zxid, "zxid", "", "ZooKeeper's last zxid (0x…); needed only if ZooKeeper was stopped without this command")
 	return c.cmd
 }
@@ -92,7 +94,7 @@ func (c *command) run() error {
 		return err
 	}
 	troupe := &followers{admincall.Ensemble{Flags: c.Flags, Command: c.cmd, Sticky: true}}
-	m := &migration{troupe: troupe, probe: probe, conf: settingsOf, signaler: manualSignaler{out}, out: out}
+	m := &migration{troupe: troupe, probe: probe, conf: settingsOf, signaler: manualSignaler{out}, out: out, force: c.force}
 	if c.hook != "" {
 		m.signaler = newHook(c.hook, out)
 	}

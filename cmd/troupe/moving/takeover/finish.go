@@ -79,17 +79,22 @@ func (m *migration) finish(ctx context.Context, at takeover.Zxid) (r *takeover.R
 	return r, nil
 }
 
-// checkStaysDown watches ZooKeeper's members briefly and returns an error if one is restarted.
+// checkDown returns an error if a ZooKeeper process is running. That includes a frozen one, which can be thawed.
+func checkDown(sights []Sight) error {
+	for _, s := range sights {
+		if !isGone(s) {
+			return fmt.Errorf("after the takeover, ZooKeeper at %s %s, and clients may read stale data from it: stop it, disable its "+
+				"unit, and run troupe takeover again", s.Client, describePresence(s.Presence))
+		}
+	}
+	return nil
+}
+
+// checkStaysDown watches ZooKeeper's members briefly and returns an error if one has survived or is restarted.
 func (m *migration) checkStaysDown(ctx context.Context) error {
-	gone := map[string]bool{}
 	for begun := time.Now(); time.Since(begun) < restartWindow; {
-		for _, s := range m.probeAll(ctx, m.members, fastProbeTimeout) {
-			if s.Presence == Answers || gone[s.Client] && !isGone(s) {
-				return fmt.Errorf("%s is running again: something is restarting ZooKeeper, and clients may read stale data from it. Stop and disable "+
-					"it",
-					s.Client)
-			}
-			gone[s.Client] = isGone(s)
+		if err := checkDown(m.probeAll(ctx, m.members, probeTimeout)); err != nil && ctx.Err() == nil {
+			return err
 		}
 		select {
 		case <-time.After(restartPollInterval):
@@ -101,17 +106,18 @@ func (m *migration) checkStaysDown(ctx context.Context) error {
 	return nil
 }
 
-// verify checks a takeover that an earlier run has completed. A dry run does not try a write.
+// verify repeats the final checks of a takeover, because an earlier run may not have finished them. A dry run does not write or wait.
 func (m *migration) verify(ctx context.Context, l *Look, dryRun bool) error {
-	if m.isAlive(l.ZooKeeper) {
-		return errors.New("ZooKeeper is running again, so clients may see two different trees: stop all of its members and disable them")
+	if err := checkDown(l.ZooKeeper); err != nil || dryRun {
+		return err
 	}
-	at, known := l.Troupe.Ended()
-	if dryRun || !known {
-		return nil
+	if at, known := l.Troupe.Ended(); known {
+		if _, err := m.troupe.step(ctx, takeover.StepFinish, at); err != nil {
+			return fmt.Errorf("failed to verify that the ensemble accepts writes: %w", err)
+		}
 	}
-	if _, err := m.troupe.step(ctx, takeover.StepFinish, at); err != nil {
-		return fmt.Errorf("failed to verify that the ensemble accepts writes: %w", err)
+	if len(m.members) == 0 {
+		return errors.New("cannot verify that ZooKeeper has stopped: specify its members with --zookeeper HOST:PORT,HOST:PORT,…")
 	}
-	return nil
+	return m.checkStaysDown(ctx)
 }

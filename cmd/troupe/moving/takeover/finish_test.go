@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 func TestRepeatedTakeOverVerifiesItsClaim(t *testing.T) {
@@ -19,7 +20,18 @@ func TestRepeatedTakeOverVerifiesItsClaim(t *testing.T) {
 	}{
 		"all is well":          {func(w *world) { w.kill("zk1", "zk2", "zk3") }, ""},
 		"writes fail":          {func(w *world) { w.kill("zk1", "zk2", "zk3"); w.refuses = 1 }, "accepts writes"},
-		"ZooKeeper runs again": {func(*world) {}, "ZooKeeper is running again"},
+		"ZooKeeper runs again": {func(*world) {}, "zk1:2181 is still responding"},
+		"one member runs":      {func(w *world) { w.kill("zk1", "zk2") }, "zk3:2181 is still responding"},
+		"one member is frozen": {func(w *world) { w.kill("zk1", "zk2"); w.now["zk3:2181"] = Silent }, "zk3:2181 is still running"},
+		"one member is about to be restarted": {func(w *world) {
+			w.kill("zk1", "zk2", "zk3")
+			w.probe = func(ctx context.Context, address string) Sight {
+				if len(w.did) > 0 {
+					return Sight{Client: address, Presence: Answers}
+				}
+				return w.probeOne(ctx, address)
+			}
+		}, "zk1:2181 is still responding"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -36,6 +48,23 @@ func TestRepeatedTakeOverVerifiesItsClaim(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRepeatedTakeOverNeedsZooKeepersMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		w.taken = map[messages.ServerID]bool{1: true, 2: true, 3: true}
+		if _, err := w.check(t.Context(), "zk1:2181/app", 0); err == nil {
+			t.Error("an invalid --zookeeper is ignored")
+		}
+		l, err := w.check(t.Context(), "", 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := w.verify(t.Context(), l, false); err == nil || !strings.Contains(err.Error(), "--zookeeper") {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 func TestInterruptedVerificationIsNoSuccess(t *testing.T) {

@@ -54,6 +54,7 @@ type migration struct {
 	leader   zkMember
 	gone     map[string]bool // members that are not running, by client address
 	limit    time.Duration   // how long the followers may stay frozen before ZooKeeper's leader drops them
+	force    bool            // ZooKeeper's clients are not an obstacle
 	out      io.Writer
 
 	mu           sync.Mutex

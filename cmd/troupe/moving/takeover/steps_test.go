@@ -371,7 +371,7 @@ func TestRestartedZooKeeper(t *testing.T) {
 			}
 			return w.probeOne(ctx, address)
 		}
-		if err := w.checkStaysDown(t.Context()); err == nil || !strings.Contains(err.Error(), "zk2:2181 is running again") {
+		if err := w.checkStaysDown(t.Context()); err == nil || !strings.Contains(err.Error(), "zk2:2181 is still responding") {
 			t.Errorf("it runs again: %v", err)
 		}
 	})
