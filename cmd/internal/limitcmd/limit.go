@@ -38,6 +38,7 @@ type change struct {
 	Action string `json:"action"`
 	ForMs  int64  `json:"for_ms,omitempty"`
 	All    bool   `json:"all,omitempty"`
+	Force  bool   `json:"force,omitempty"`
 }
 
 type report struct {
@@ -120,6 +121,7 @@ func newAdd() *cobra.Command {
 	c.Flags().BoolVar(&add.Block, "block", false, "hold the selected requests until the limit ends; sessions stay alive")
 	c.Flags().BoolVar(&add.KeepAlive, "keep-alive", false,
 		"keep waiting clients connected with ping replies that they have not requested; unsafe for Rust's clients")
+	c.Flags().BoolVar(&add.Force, "force", false, "add a limit that seems to have no effect")
 	duration := c.Flags().Duration("for", 0, "remove the limit after this time, such as 30m or 1h; by default it does not expire")
 	f := operate.Add(c, true)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {

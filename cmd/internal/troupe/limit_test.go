@@ -160,9 +160,10 @@ func TestLimitsLockOutNoAdmin(t *testing.T) {
 		}
 	}
 	r := cmdtest.Run(t, limitcmd.New(), "add", "--user", "root", "--rate", "1", "--admin", m.AdminAddress())
-	if r.Err != nil || !strings.Contains(r.Stderr, "no limit applies to admins") {
-		t.Errorf("a limit for an admin: %v, %s", r.Err, r.Stderr)
+	if r.Err == nil || !strings.Contains(r.Err.Error(), "no limit applies to admins") || strings.Contains(runLimit(t, m, "list"), "root") {
+		t.Errorf("a limit for an admin: %v", r)
 	}
+	runLimit(t, m, "add --user root --rate 1 --force")
 	if out := runLimit(t, m, "remove --all --json"); !strings.Contains(out, `"limits": []`) {
 		t.Errorf("after the removal, the limits are %s", out)
 	}

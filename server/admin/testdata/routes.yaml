@@ -143,7 +143,7 @@
     POST /limits:
       help: >-
         Changes the limits, and returns them. The JSON body has the `action` `add` or `remove`, and any of `address`, `user` and `path`.
-        `add` takes `rate` or `"block": true`, and optionally `for_ms` and `"keep_alive": true`. `remove` also accepts `"all": true`.
+        `add` takes `rate` or `"block": true`, and optionally `for_ms`, `force` and `keep_alive`. `remove` also accepts `"all": true`.
     GET /users: {help: "The [stored users](security.md#users) and their roles."}
     POST /users: {help: "Adds, changes or removes a stored user. Use `troupe user`, which builds the body."}
     POST /users/subtrees:

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-func TestLimitOnAnAdminWarns(t *testing.T) {
+func TestLimitOnAnAdminIsRefused(t *testing.T) {
 	keys := map[string]string{"console.name": "orders", "console.write": "true", "admin.admins": "ip:127.0.0.1"}
 	s := open(t, servertest.Options{Keys: keys})
 	s.connect()

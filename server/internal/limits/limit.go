@@ -57,6 +57,7 @@ type change struct {
 	Action string `json:"action"`           // add or remove
 	ForMs  int64  `json:"for_ms,omitempty"` // 0 means until the limit is removed
 	All    bool   `json:"all,omitempty"`    // remove every limit
+	Force  bool   `json:"force,omitempty"`  // add a limit that is likely to have no effect
 }
 
 // refusal is an error that repeating the request does not fix.
@@ -105,15 +106,17 @@ func (s *selector) normalize() error {
 	return nil
 }
 
-// misunderstandings returns warnings about a valid selector that is likely to select nothing.
-func (s selector) misunderstandings() (warnings []string) {
-	if strings.Contains(s.Path, "*") {
-		warnings = append(warnings, "the path is not a pattern, so * matches only itself; a path selects all nodes below it without one")
+// checkEffect returns an error for a valid selector that is likely to select nothing. The operator would take the client for limited.
+func (s selector) checkEffect(selectsAdmin bool) error {
+	switch {
+	case selectsAdmin:
+		return errors.New("the limit selects an admin, and no limit applies to admins")
+	case strings.Contains(s.Path, "*"):
+		return errors.New("the path is not a pattern, so * matches only itself; a path selects all nodes below it without one")
+	case s.User == "world:anyone":
+		return errors.New("no client logs in as world:anyone; to select all clients, use the path /")
 	}
-	if s.User == "world:anyone" {
-		warnings = append(warnings, "no client logs in as world:anyone; to select all clients, use the path /")
-	}
-	return warnings
+	return nil
 }
 
 // String describes the selector for errors and the audit log.

@@ -50,10 +50,10 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
-func TestSelectorsThatSelectNothingHaveAWarning(t *testing.T) {
-	for s, want := range map[selector]int{{Path: "/a/*"}: 1, {User: "world:anyone"}: 1, {Path: "/a", User: "anyone"}: 0} {
-		if got := s.misunderstandings(); len(got) != want {
-			t.Errorf("the warnings for %v are %q", s, got)
+func TestSelectorsThatSelectNothingAreRefused(t *testing.T) {
+	for s, refused := range map[selector]bool{{Path: "/a/*"}: true, {User: "world:anyone"}: true, {Path: "/a", User: "anyone"}: false} {
+		if err := s.checkEffect(false); (err != nil) != refused {
+			t.Errorf("%v: %v", s, err)
 		}
 	}
 }

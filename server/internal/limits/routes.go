@@ -30,7 +30,7 @@ const (
 // report is the response of both routes.
 type report struct {
 	Limits   []entry  `json:"limits"`
-	Warnings []string `json:"warnings,omitempty"` // the console recognizes those about a member by the prefix "server "
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 type entry struct {
@@ -70,14 +70,7 @@ func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		http.Error(w, "failed to store the limits: "+err.Error()+"; check the outcome with `troupe limit list`", http.StatusServiceUnavailable)
 	default:
-		result := s.report(r.Context(), s.env.View().LastZxid())
-		if c.Action == "add" && s.selectsAdmin(c.selector) {
-			result.Warnings = append(result.Warnings, "the limit selects an admin, and no limit applies to admins")
-		}
-		if c.Action == "add" {
-			result.Warnings = append(result.Warnings, c.misunderstandings()...)
-		}
-		feature.WriteJSON(&s.log, w, http.StatusOK, result)
+		feature.WriteJSON(&s.log, w, http.StatusOK, s.report(r.Context(), s.env.View().LastZxid()))
 	}
 }
 
@@ -87,6 +80,11 @@ var errNoTable = errors.New("no limits are stored")
 func (s *store) write(ctx context.Context, address string, c *change) error {
 	if s.env.View() == nil {
 		return refusal{errors.New(notServing)}
+	}
+	if c.Action == "add" && !c.Force {
+		if err := c.checkEffect(s.selectsAdmin(c.selector)); err != nil {
+			return refusal{fmt.Errorf("%w. To add it anyway, use troupe limit add --force", err)}
+		}
 	}
 	status, member := s.env.Ensemble()
 	if member && status.State == messages.Looking && status.ReadOnly {

@@ -41,10 +41,7 @@ export function useLimits(canWrite) {
   const { value, error, again } = useAnswer((signal) => get("/limits", { signal }), [], 2000);
   const [adding, setAdding] = useState(/** @type {Selector[] | undefined} */ (undefined));
   const [removing, setRemoving] = useState(/** @type {Limit | undefined} */ (undefined));
-  // Some warnings, such as that a limit selects an admin, are only in the response to the change. The list has those about servers.
-  const [warnings, setWarnings] = useState(/** @type {string[]} */ ([]));
-  const close = (/** @type {Report | undefined} */ response) => {
-    setWarnings(response?.warnings?.filter((text) => !text.startsWith("server ")) ?? []);
+  const close = () => {
     setAdding(undefined);
     setRemoving(undefined);
     again();
@@ -53,7 +50,6 @@ export function useLimits(canWrite) {
     choices.length > 0 &&
     html`<button type="button" class="link" aria-label="Limit ${describe(choices[0])}" onClick=${() => setAdding(choices)}>Limit</button>`;
   const list = html`
-    ${warnings.map((text) => html`<p class="warn" role="status">Warning: ${visible(text)}.</p>`)}
     ${value && html`<${List} report=${value} error=${error} onRemove=${canWrite ? setRemoving : undefined} />`}
     ${!value && error && html`<p class="dim">The limits are unknown: ${visible(error.message)}</p>`}
     ${adding && html`<${Add} choices=${adding} onClose=${close} />`}
