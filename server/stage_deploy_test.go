@@ -103,6 +103,15 @@ func awaitPlanned(t *testing.T, m *servertest.Member, want func(probes.Planned) 
 	})
 }
 
+func TestAVoterWithoutWeightHasNoStagesToTry(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("group.1=1:2:3", "weight.1=0"), Stages: []custom.Spec{{
+		ID: "rule", Place: custom.BeforePrep, Policy: custom.PassOn,
+		New: func(*custom.Env) (custom.Stage, error) { return nil, errors.New("the service is down") },
+	}}})
+	awaitPlanned(t, e.Members[0], func(p probes.Planned) bool { return p.Ready && p.Stages == "" })
+}
+
 func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()

@@ -22,11 +22,12 @@ import (
 
 // fakeMembers is an ensemble whose members restart immediately. It records the operations performed on it.
 type fakeMembers struct {
-	now        probes.Plan
-	did        []string
-	during     func()  // called during each restart
-	beforePlan func()  // called before each plan is returned
-	refusals   []error // the results of the next requests to restart
+	refusedMoves int // number of leadership transfers that fail
+	now          probes.Plan
+	did          []string
+	during       func()  // called during each restart
+	beforePlan   func()  // called before each plan is returned
+	refusals     []error // the results of the next requests to restart
 }
 
 func newFake(n int) *fakeMembers {
@@ -73,6 +74,10 @@ func (f *fakeMembers) began(id messages.ServerID) {
 
 func (f *fakeMembers) moveLeader(_ context.Context, to messages.ServerID) error {
 	f.did = append(f.did, "move")
+	if f.refusedMoves > 0 {
+		f.refusedMoves--
+		return errors.New("leadership transfer failed")
+	}
 	f.now.Leader = cmp.Or(to, 2)
 	return nil
 }

@@ -38,9 +38,20 @@ func (r *roller) tryStages(ctx context.Context, all progress, id messages.Server
 		return err
 	}
 	fmt.Fprintf(r.out, "server %d has stages that run only on a leader: transferring leadership to it\n", id)
-	if err := r.ensemble.moveLeader(ctx, id); err != nil { // some voters can never lead
-		fmt.Fprintf(r.out, "warning: those stages were not tried: %v\n", err)
-		return nil
+	failures := 0
+	err = r.until(ctx, func() error { // a transfer for leader.prefer may be in progress
+		err := r.ensemble.moveLeader(ctx, id)
+		if err == nil {
+			return nil
+		}
+		failures++
+		if failures >= absenceChecks {
+			return finalError{err}
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("cannot try the stages of server %d: %w. To continue without trying them, pass --ignore-stages", id, err)
 	}
 	return r.checkNewLeader(ctx, all, plan.Leader)
 }

@@ -1,8 +1,10 @@
 package roll
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
@@ -45,6 +47,24 @@ func TestStagesOfRestartedMembers(t *testing.T) {
 			}
 			if got := strings.Join(f.did, ", "); got != c.want || (err != nil) != c.fails || (c.fails && f.now.Leader != 1) {
 				t.Errorf("did %q, want %q; server %d leads; error: %v", got, c.want, f.now.Leader, err)
+			}
+		})
+	}
+}
+
+func TestUntriedStagesStopTheRoll(t *testing.T) {
+	for refused, stops := range map[int]bool{1: false, absenceChecks: true} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake(3)
+			f.refusedMoves = refused
+			f.beforePlan = func() {
+				if m := &f.now.Members[0]; m.StartedMs != 1 {
+					m.Stages = probes.StagesUntried
+				}
+			}
+			_, err := f.roll(t.Context(), nil)
+			if (err != nil) != stops || slices.Contains(f.did, "restart 2 false") == stops {
+				t.Errorf("after %d refused transfers, did %q: %v", refused, f.did, err)
 			}
 		})
 	}

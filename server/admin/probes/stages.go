@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/internal/codecs"
 	"github.com/troupekeeper/troupe/server/members"
@@ -72,11 +73,18 @@ func (p *Prober) stageState() (state StageState, reason string) {
 			state, reason = found, text
 		case s.RunsOn(v.Role) && p.stageStats(s.ID).Status().UnstableUntilMs > p.env.Runtime.Clock.WallMs():
 			return StagesDown, "stage " + s.ID + " keeps failing; see `troupe status`"
-		case state == "" && v.Role == custom.RoleFollower && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec:
+		case state == "" && v.Role == custom.RoleFollower && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec && p.mayLead():
 			state = StagesUntried
 		}
 	}
 	return state, reason
+}
+
+// mayLead reports whether this server can be elected. A voter with the weight 0 cannot.
+func (p *Prober) mayLead() bool {
+	s, _ := p.env.Ensemble()
+	rule, err := quorum.RuleOf(s.Members)
+	return err == nil && rule.MayLead(s.ID)
 }
 
 // missingCodec returns an error if the list is not empty, or if a codec cannot decode the stored values.
