@@ -57,6 +57,7 @@ type initCommand struct {
 	observer     bool
 	remove       bool
 	finish       bool
+	force        bool
 	replace      []string
 }
 
@@ -82,6 +83,7 @@ func NewInit(alerts string) *cobra.Command {
 	set.BoolVar(&i.remove, "remove", false, "drop the hosts from the ensemble in --out, and revoke them")
 	set.StringSliceVar(&i.replace, "replace", nil, "like --add, and --remove for this `host`")
 	set.BoolVar(&i.finish, "finish-migration", false, "end --follow-zookeeper in the files of the ensemble in --out; takes no HOST")
+	set.BoolVar(&i.force, "force", false, "change hosts despite an unrevoked certificate, or differing secrets")
 	addDays(set, &i.days)
 	_ = c.MarkFlagDirname("out") // fails only for an unknown flag
 	return c
@@ -145,6 +147,8 @@ func (i *initCommand) check(extend bool, hosts int) error {
 		return errors.New("--finish-migration accepts only --out, --plaintext-clients, --anonymous-clients and --cert-logins")
 	case s.EncryptBackups && (extend || (hosts == 0 && (len(changed) > 1 || i.days != defaultDays))):
 		return errors.New("for an existing ensemble, --encrypt-backups accepts only --out, and no HOST")
+	case i.force && !extend:
+		return errors.New("--force requires --add, --observer, --remove or --replace")
 	case i.remove && (i.add || i.observer || len(i.replace) > 0):
 		return errors.New("--remove cannot be used with --add, --observer or --replace")
 	case extend && len(changed) > 0:
@@ -222,15 +226,18 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	}
 	c.days = i.days
 	b, s, err := changeHosts(i.out, old, &c, Now())
-	if err == nil {
-		err = b.commit()
-	}
 	if err != nil {
 		return err
 	}
 	if other := otherToken(i.out, s.Hosts); other != "" && len(c.added) > 0 {
-		b.warn("the new hosts got the join token in %s, but %s is different: if the ensemble uses that one, copy it to admin's directory and "+
-			"to the new hosts, or they cannot join", filepath.Join(i.out, adminDir, tokenFile), other)
+		b.harm("the new hosts get the join token in %s, but %s is different: if the ensemble uses that one, copy it to admin's directory "+
+			"first, or they cannot join", filepath.Join(i.out, adminDir, tokenFile), other)
+	}
+	if len(b.harms) > 0 && !i.force {
+		return fmt.Errorf("nothing was changed:\n  %s\nPass --force to change the hosts anyway", strings.Join(b.harms, "\n  "))
+	}
+	if err := b.commit(); err != nil {
+		return err
 	}
 	if old.expected() == 1 && len(c.added) > 0 {
 		b.warn("a host with bootstrapExpect=1 would bootstrap a second, empty ensemble if it lost its disk, until it has its new zoo.cfg")
@@ -302,7 +309,7 @@ func (i *initCommand) printRevocation(out io.Writer, c hostChange) {
 
 // otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.
 func otherToken(dir string, hosts []host) string {
-	original, _ := limited.ReadFile(filepath.Join(dir, adminDir, tokenFile), limited.Text) // it has just been copied
+	original, _ := limited.ReadFile(filepath.Join(dir, adminDir, tokenFile), limited.Text) // changeHosts has just read it
 	decode := func(file []byte) string { return strings.TrimSpace(messages.DecodeSecret(file)) }
 	for _, h := range hosts {
 		path := filepath.Join(dir, string(h), tokenFile)

@@ -95,8 +95,9 @@ func TestInitKeepsTheBackupKey(t *testing.T) {
 
 	t.Log("only a host has the key")
 	removeProvisioned(t, dir, "admin/backup.key")
-	if warnings := initWarnings(t, dir, "f --add"); provisionedFiles(t, dir)["f/backup.key"] != key || !strings.Contains(warnings, "not in") {
-		t.Errorf("the new host lacks the key, or the warning is missing:\n%s", warnings)
+	initNeedsForce(t, dir, "f --add", "has a key that is not in")
+	if provisionedFiles(t, dir)["f/backup.key"] != key {
+		t.Error("the new host lacks the key")
 	}
 	provisionIn(t, dir, "init --encrypt-backups --out DIR", 1, "has a key that is not in")
 	removeProvisioned(t, dir, "e", "f")
@@ -124,9 +125,7 @@ func TestInitEncryptsLaterAndRotates(t *testing.T) {
 	appendToHosts(t, dir, "backup.key", second, "admin")
 	provisionIn(t, dir, "init --encrypt-backups --out DIR", 1, "has a key that is not in")
 	appendToHosts(t, dir, "backup.key", first, "admin")
-	if warnings := initWarnings(t, dir, "c --add"); !strings.Contains(warnings, "other hosts differ") || strings.Contains(warnings, "edited") {
-		t.Errorf("wrong warnings:\n%s", warnings)
-	}
+	initNeedsForce(t, dir, "c --add", "other hosts differ")
 	checkBackupKey(t, dir, second+first, "c")
 	initWarnings(t, dir, "--encrypt-backups")
 	checkBackupKey(t, dir, second+first, "a", "b", "c")

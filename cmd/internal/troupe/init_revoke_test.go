@@ -69,15 +69,26 @@ func TestInitRevokesRemovedHosts(t *testing.T) {
 	}
 }
 
+// initNeedsForce checks that troupe init changes nothing without --force, and gives the same reason as a warning with it.
+func initNeedsForce(t *testing.T, dir, args, reason string) {
+	t.Helper()
+	before := provisionedFiles(t, dir)
+	provisionIn(t, dir, "init "+args+" --out DIR", 1, reason)
+	if !maps.Equal(before, provisionedFiles(t, dir)) {
+		t.Errorf("init %s was refused, but changed the directory", args)
+	}
+	provisionIn(t, dir, "init "+args+" --force --out DIR", 0, reason)
+}
+
 func TestInitReportsWhatItCannotRevoke(t *testing.T) {
 	dir := t.TempDir()
 	runCert(t, dir, "init a b c d e")
 	if err := os.Rename(certtest.New(t, "foreign").Store(certtest.Named("e")), filepath.Join(dir, "e", "member.pem")); err != nil {
 		t.Fatal(err)
 	}
-	provisionIn(t, dir, "init --remove e --out DIR", 0, "from another CA")
+	initNeedsForce(t, dir, "--remove e", "from another CA")
 	removeProvisioned(t, dir, "d", "admin/issued.pem")
-	provisionIn(t, dir, "init --remove d --out DIR", 0, "no record")
+	initNeedsForce(t, dir, "--remove d", "no record")
 	removeProvisioned(t, dir, "admin/member-ca.key")
 	before := provisionedFiles(t, dir)
 	provisionIn(t, dir, "init --remove c --out DIR", 1, "member-ca.key")

@@ -159,22 +159,14 @@ func TestCertIssuesAndRenews(t *testing.T) {
 	}
 }
 
-func TestInitWarnsOfAChangedJoinToken(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "out")
-	for _, step := range []struct {
-		line  string
-		warns bool
-	}{{"a b c", false}, {"d --add", false}, {"e --replace a", true}} {
-		if step.warns {
-			if err := os.WriteFile(filepath.Join(dir, "b", "join-token"), []byte("a token that has been changed\n"), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+step.line), "--out", dir)...)
-		if r.Err != nil || strings.Contains(r.Output, "join token") != step.warns {
-			t.Errorf("troupe init %s: %v", step.line, r)
-		}
+func TestInitRefusesAChangedJoinToken(t *testing.T) {
+	dir := t.TempDir()
+	provisionIn(t, dir, "init a b c --force --out DIR", 2, "--force requires")
+	runCert(t, dir, "init a b c", "init d --add")
+	if err := os.WriteFile(filepath.Join(dir, "b", "join-token"), []byte("a token that has been changed\n"), 0o600); err != nil {
+		t.Fatal(err)
 	}
+	initNeedsForce(t, dir, "e --replace a", "join token")
 }
 
 func TestNewHostsKeepSharedAliases(t *testing.T) {
