@@ -38,12 +38,11 @@ func (r *resolver) login() error {
 			continue
 		}
 		m, err := mechanism(found[0])
-		if s.foreign && err != nil {
-			// zkCli connects anyway in this case, because the JVM options may be meant for a server.
-			if !errors.Is(err, login.ErrNoSection) {
-				r.note("continuing without SASL authentication: %v", err)
-			}
-			return nil
+		if s.foreign && errors.Is(err, login.ErrNoSection) {
+			return nil // the JVM options are meant for a server
+		}
+		if s.foreign && err != nil { // zkCli continues anonymously, and then creates nodes without their owner
+			return fmt.Errorf("%w. To connect without SASL, add -Dzookeeper.sasl.client=false", err)
 		}
 		r.c.SASL = m
 		return err

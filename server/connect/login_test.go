@@ -66,6 +66,8 @@ func TestWaysToLogIn(t *testing.T) {
 		"Kerberos":                  {"--kerberos", nil, "GSSAPI"},
 		"Java's option":             {"", variables{"CLIENT_JVMFLAGS": option}, "ann"},
 		"a server's":                {"", variables{"JVMFLAGS": "-Djava.security.auth.login.config=" + server}, "nobody"},
+		"Java's file is missing":    {"", variables{"JVMFLAGS": option + "x"}, "add -Dzookeeper.sasl.client=false"},
+		"missing, but switched off": {"", variables{"JVMFLAGS": option + "x -Dzookeeper.sasl.client=false"}, "nobody"},
 		"switched off":              {"", variables{"JVMFLAGS": "-Dzookeeper.sasl.client=false " + option}, "nobody"},
 		"a flag before Java's":      {"--kerberos", variables{"JVMFLAGS": option}, "GSSAPI"},
 		"a flag against a variable": {"--kerberos=false", variables{"TROUPE_SASL_USER": "ann"}, "nobody"},
