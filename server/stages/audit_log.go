@@ -74,7 +74,7 @@ func (a *auditLog) Close() {
 // begin returns the buffer with the start of a new line. The caller appends the fields and passes the result to `end`.
 func (a *auditLog) begin() []byte {
 	if a.file != nil && len(a.buffer) == 0 {
-		a.stamp = appendStamp(a.stamp[:0], a.env.Clock.WallMs())
+		a.stamp = appendStamp(a.stamp[:0], time.UnixMilli(a.env.Clock.WallMs()))
 	}
 	return append(a.buffer, a.stamp...)
 }

@@ -95,7 +95,7 @@ func (t *AuditTrail) write(line string) {
 		t.log.Info().Msg(line)
 		return
 	}
-	b := appendAll(appendStamp(nil, t.clock.WallMs()), line, "\n")
+	b := appendAll(appendStamp(nil, time.UnixMilli(t.clock.WallMs())), line, "\n")
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	f, err := os.OpenFile(t.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, auditMode)
@@ -111,7 +111,8 @@ func (t *AuditTrail) write(line string) {
 // auditMode is the mode of the audit log file, which its group may read.
 const auditMode = 0o640
 
-// appendStamp appends the timestamp and prefix that start each line in the file.
-func appendStamp(b []byte, wallMs int64) []byte {
-	return append(time.UnixMilli(wallMs).UTC().AppendFormat(b, "2006-01-02 15:04:05,000"), " INFO audit: "...)
+// appendStamp appends the timestamp and prefix that start each line in the file. ZooKeeper's format has no time zone, so
+// the time is local, as in ZooKeeper and as --at reads it.
+func appendStamp(b []byte, local time.Time) []byte {
+	return append(local.AppendFormat(b, "2006-01-02 15:04:05,000"), " INFO audit: "...)
 }

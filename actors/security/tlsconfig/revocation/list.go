@@ -166,9 +166,9 @@ func (l *List) appliesTo(c, issuer *x509.Certificate) error {
 func (l *List) conclusive(now time.Time) error {
 	switch {
 	case l.postdated(now):
-		return fmt.Errorf("the CRL is not valid before %s", l.signed.Body.ThisUpdate.Format(time.DateTime))
+		return fmt.Errorf("the CRL is not valid before %s", l.signed.Body.ThisUpdate.Format(time.RFC3339))
 	case !l.Until().IsZero() && now.After(l.Until()):
-		return fmt.Errorf("the CRL expired at %s", l.Until().Format(time.DateTime))
+		return fmt.Errorf("the CRL expired at %s", l.Until().Format(time.RFC3339))
 	case l.scope.SomeReasons.BitLength > 0:
 		return errors.New("the CRL covers only some revocation reasons (onlySomeReasons)")
 	}

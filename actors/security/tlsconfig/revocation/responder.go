@@ -71,7 +71,7 @@ func (r *responders) read(answer []byte, cert, issuer *x509.Certificate) (revoke
 	switch {
 	case a.ThisUpdate.After(now.Add(maxClockSkew)), now.After(until):
 		return false, until, fmt.Errorf("the OCSP response is valid only from %s to "+
-			"%s", a.ThisUpdate.Format(time.DateTime), until.Format(time.DateTime))
+			"%s", a.ThisUpdate.Format(time.RFC3339), until.Format(time.RFC3339))
 	case a.Status == ocsp.Unknown:
 		return false, until, errors.New("the OCSP responder does not know the certificate")
 	}
