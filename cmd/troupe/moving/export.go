@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,14 +35,14 @@ command wrote earlier.
 
 Without --data, the export is fetched from any member of a running ensemble, without blocking clients; this requires the admin role. Later
 writes are not included, and ZooKeeper rejects clients that have seen a higher zxid than its own. To migrate back, therefore, stop all
-servers and export the final state from their data directories with --data. If you specify several directories, they must belong to the
-same ensemble, and the directory with the newest history is used.
+servers and export the final state from their data directories with --data. Of several directories of one ensemble, the one with the
+newest history is used.
 
-A session survives only if ZooKeeper accepts its password. ZooKeeper accepts sessions that were opened on ZooKeeper, and sessions that were
-opened on Troupe with session.passwords=zookeeper.
+A session survives only if it was opened on ZooKeeper, or with session.passwords=zookeeper. TTL nodes, encoded values and a member that
+has lost data require --force.
 
---every keeps the directory up to date until you press Ctrl-C. This shows that a rollback is possible, and leaves a copy in case all servers
-are lost. Errors are reported and the export is retried. The previous snapshot is kept until the new one is on disk.
+--every keeps the directory up to date until you press Ctrl-C. Errors are reported and the export is retried. The previous snapshot is
+kept until the new one is on disk.
 
 Exit codes: 0 exported; 1 not exported; 2 usage error.`
 
@@ -60,6 +61,7 @@ type exportRun struct {
 	release      zookeeper.Release
 	data         []string
 	myID         uint8
+	force        bool
 	every        time.Duration
 	adminOptions adminport.Options // built only once, because building the options may prompt for a password
 	last         string            // path of the last snapshot written
@@ -98,6 +100,7 @@ func newExportRun() *exportRun {
 	set.StringSliceVar(&e.data, "data", nil, "data directory or zoo.cfg of a stopped server; can be repeated")
 	set.Uint8Var(&e.myID, "myid", 0, "also write a myid file for the ensemble member with this id")
 	set.DurationVar(&e.every, "every", 0, "export repeatedly at this interval, such as 10m")
+	set.BoolVar(&e.force, "force", false, "export even if data may be missing or misread")
 	_ = e.cmd.MarkFlagDirname("zookeeper")
 	return e
 }
@@ -160,7 +163,7 @@ func (e *exportRun) repeat(ctx context.Context) error {
 			return nil
 		case errors.Is(err, errUnchanged):
 			continue
-		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(operate.UsageError)):
+		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(operate.UsageError)), first && errors.Is(err, errLossy):
 			return err // retrying cannot help
 		case err != nil:
 			fmt.Fprintf(e.cmd.ErrOrStderr(), "%s export failed; retrying in %v: %s\n", now(), e.every,
@@ -187,6 +190,7 @@ type state struct {
 	myID []byte    // content of the myid file, if the data directory has one
 
 	ensemble messages.EnsembleID // 0 if the ensemble has no id
+	dataLost bool                // the stopped member has lost data
 	epoch    uint32              // epoch of the last leader that a stopped server synchronized with
 }
 
@@ -199,13 +203,21 @@ func (e *exportRun) once(ctx context.Context) (*exported, error) {
 	}
 	d := &exported{Folder: e.dir, From: s.from}
 	total := s.tree.Summary().Nodes
-	d.Snapshot, d.Bytes, err = zookeeper.WriteFolder(disk.OSFS{}, filepath.ToSlash(e.dir), s.tree, zookeeper.WriteOptions{
-		Release: e.release, Report: &d.report,
-		Progress: func(nodes int) {
+	options := func(phase string) zookeeper.WriteOptions {
+		return zookeeper.WriteOptions{Release: e.release, Report: &d.report, Progress: func(nodes int) {
 			e.pace.rest(ctx)
-			e.line.Show("writing: %d of %s", nodes, operate.Count(total, "node"))
-		},
-	})
+			e.line.Show("%s: %d of %s", phase, nodes, operate.Count(total, "node"))
+		}}
+	}
+	if !e.force {
+		if err := zookeeper.WriteSnapshot(io.Discard, s.tree, options("checking")); err != nil {
+			return nil, err
+		}
+		if found := losses(s, &d.report, e.release); len(found) > 0 {
+			return nil, fmt.Errorf("%w:\n  %s\nPass --force to export anyway", errLossy, strings.Join(found, "\n  "))
+		}
+	}
+	d.Snapshot, d.Bytes, err = zookeeper.WriteFolder(disk.OSFS{}, filepath.ToSlash(e.dir), s.tree, options("writing"))
 	if err != nil {
 		return nil, err
 	}
@@ -292,10 +304,7 @@ func (e *exportRun) loadDir(name string) (state, error) {
 	if err != nil {
 		return state{}, err
 	}
-	if stopped.DataLost {
-		e.warn(data + " belongs to a member that has lost data: another member's directory is more complete")
-	}
-	s := state{tree: t, from: data, epoch: stopped.Current}
+	s := state{tree: t, from: data, epoch: stopped.Current, dataLost: stopped.DataLost}
 	if s.ensemble, err = persistence.ReadEnsembleID(disk.OSFS{}, filepath.ToSlash(data)); err != nil {
 		return state{}, errors.Join(err, stopped.Close())
 	}

@@ -82,7 +82,7 @@ func serve(t *testing.T) (*ensemble, string) {
 func TestExport(t *testing.T) {
 	e, admin := serve(t)
 	dir := t.TempDir()
-	r := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--admin", admin, "--json", "--myid", "3")
+	r := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--admin", admin, "--force", "--json", "--myid", "3")
 	if r.Err != nil {
 		t.Fatal(r.Err)
 	}
@@ -105,9 +105,40 @@ func TestExport(t *testing.T) {
 	}
 	_, admin = serve(t)
 	const ignored = "ignores this export"
-	if again := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--admin", admin, "--json"); strings.Contains(r.Stdout, ignored) ||
+	if again := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--admin", admin, "--force"); strings.Contains(r.Stdout, ignored) ||
 		!strings.Contains(again.Stdout, ignored) {
 		t.Errorf("before a server has started in the directory: %v; afterwards: %v", r, again)
+	}
+}
+
+func TestLossyExportWritesNothing(t *testing.T) {
+	for _, flags := range []string{"", "--release 3.4", "--release 3.8", "--every 1h"} {
+		_, admin := serve(t)
+		dir := filepath.Join(t.TempDir(), "export")
+		r := cmdtest.Run(t, NewExport(), append(strings.Fields(flags), "--zookeeper", dir, "--admin", admin)...)
+		if !errors.Is(r.Err, errLossy) || !strings.Contains(r.Err.Error(), "/node1") || exists(dir) {
+			t.Errorf("%q: %v", flags, r)
+		}
+	}
+}
+
+func TestLosses(t *testing.T) {
+	one := zookeeper.Paths{Count: 1, First: []string{"/a"}}
+	for _, c := range []struct {
+		state  state
+		report zookeeper.Report
+		want   int
+	}{
+		{state{dataLost: true}, zookeeper.Report{}, 1},
+		{state{}, zookeeper.Report{Encoded: one}, 1},
+		{state{}, zookeeper.Report{TTL: one}, 1},
+		{state{}, zookeeper.Report{Containers: one, Large: one, Strangers: 1}, 0},
+	} {
+		for _, release := range []zookeeper.Release{0, zookeeper.Release34, zookeeper.Release39} {
+			if got := losses(c.state, &c.report, release); len(got) != c.want {
+				t.Errorf("%+v for %v: %q", c, release, got)
+			}
+		}
 	}
 }
 
@@ -143,7 +174,7 @@ func TestExportRepeatedly(t *testing.T) {
 	again := newExportRun()
 	again.every = time.Millisecond
 	again.cmd.SetContext(ctx)
-	r := cmdtest.Run(t, again.cmd, "--zookeeper", dir, "--admin", admin)
+	r := cmdtest.Run(t, again.cmd, "--zookeeper", dir, "--admin", admin, "--force")
 	if r.Err != nil || !strings.Contains(r.Stdout, "0x1") || strings.Count(r.Stdout, "0x2") != 1 {
 		t.Error(r)
 	}

@@ -46,12 +46,9 @@ func (d *exported) fill(e *exportRun, s state) {
 	if own := filepath.Join(e.dir, "troupe"); exists(own) {
 		d.warn("a Troupe server that starts in %s continues with its own data in %s, and ignores this export", e.dir, own)
 	}
+	d.Warnings = append(d.Warnings, losses(s, r, e.release)...)
 	d.owners(e.release)
 	d.sizes(e.release)
-	if r.Encoded.Count > 0 {
-		d.warn("a server without the codec will serve the encoded form of the values in %s; see `troupe help custom-builds`",
-			listPaths(&r.Encoded))
-	}
 	if r.Strangers > 0 {
 		d.warn("%d of %s will expire and lose their ephemeral nodes because ZooKeeper will not accept their passwords. Sessions opened after "+
 			"you set session.passwords=zookeeper survive an export", r.Strangers, operate.Count(r.Sessions, "session"))
@@ -62,17 +59,15 @@ func (d *exported) warn(format string, args ...any) {
 	d.Warnings = append(d.Warnings, fmt.Sprintf(format, args...))
 }
 
-// owners warns about container and TTL nodes that ZooKeeper would silently delete or would keep too long.
+// owners reports the release and the setting that container and TTL nodes need.
 func (d *exported) owners(release zookeeper.Release) {
 	ttl, containers := &d.report.TTL, &d.report.Containers
 	switch {
-	case release == zookeeper.Release34 && ttl.Count+containers.Count > 0:
-		d.warn("ZooKeeper 3.4 supports neither containers nor TTLs, so these nodes remain until a client deletes them: %s",
-			listPaths(containers, ttl))
+	case release == zookeeper.Release34 && containers.Count > 0:
+		d.warn("ZooKeeper 3.4 does not support containers, so these nodes remain until a client deletes them: %s", listPaths(containers))
 	case release == zookeeper.Release34:
 	case ttl.Count > 0:
 		d.Settings = append(d.Settings, "extendedTypesEnabled=true")
-		d.warn("set extendedTypesEnabled=true in every zoo.cfg, or ZooKeeper deletes these TTL nodes when it starts: %s", listPaths(ttl))
 	}
 	if release == 0 && ttl.Count+containers.Count > 0 {
 		d.warn("do not use this export with ZooKeeper 3.4, which would delete container and TTL nodes: export with --release 3.4 instead")
@@ -90,15 +85,10 @@ func (d *exported) sizes(release zookeeper.Release) {
 }
 
 // listPaths lists the first few paths, followed by the number of remaining ones.
-func listPaths(kinds ...*zookeeper.Paths) string {
-	count, first := 0, []string{}
-	for _, p := range kinds {
-		count += p.Count
-		first = append(first, p.First...)
-	}
-	text := strings.Join(first, ", ")
-	if count > len(first) {
-		text += fmt.Sprintf(" and %d more", count-len(first))
+func listPaths(p *zookeeper.Paths) string {
+	text := strings.Join(p.First, ", ")
+	if p.Count > len(p.First) {
+		text += fmt.Sprintf(" and %d more", p.Count-len(p.First))
 	}
 	return text
 }

@@ -17,11 +17,11 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-const importLong = `Imports the data of ZooKeeper 3.4 to 3.10 into a Troupe server. The first "troupe serve" imports the data
-automatically. Use this command to import it in advance, or with --dry-run to see what would be imported.
+const importLong = `Imports the data of ZooKeeper 3.4 to 3.10 into a Troupe server. The first "troupe serve" does this
+automatically; this command does it in advance.
 
-Specify the server's zoo.cfg, which gives the location of the data and shows whether the server is an ensemble member. If you specify a
-directory instead, it is treated as a member's directory if it contains a myid file.
+Specify the server's zoo.cfg, which locates the data and shows whether the server is an ensemble member. A directory is treated as a
+member's if it contains a myid file.
 
 ZooKeeper's files are only read. Troupe writes to a subdirectory named troupe in dataDir and dataLogDir; deleting these subdirectories
 undoes the import. Stop ZooKeeper first, except for a --dry-run. Ctrl-C leaves everything unchanged.

@@ -15,7 +15,8 @@ def there_and_back(release):
         work.goes_on()
         new.stop()
         state = os.path.join(TMP, "servers", "return-%s-state" % release)
-        troupe("export", "--zookeeper", state, "--release", release, "--data", ",".join(os.path.join(server.folder, "zoo.cfg") for server in new))
+        troupe("export", "--zookeeper", state, "--release", release, "--force",
+               "--data", ",".join(os.path.join(server.folder, "zoo.cfg") for server in new))
         for server in old:
             data = os.path.join(server.folder, "data")
             os.rename(data, data + ".before")
