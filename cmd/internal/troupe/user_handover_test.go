@@ -48,4 +48,10 @@ func TestTransfersRefuseOtherUsers(t *testing.T) {
 		a.fails("cli get /red/"+command[0], "does not exist")
 		a.succeeds("cli "+command[0]+" -f"+paths, others)
 	}
+	a.succeeds("cli import "+export+" /red/a", others) // red has shared this node
+
+	for _, command := range []string{"cli create /red/b v sasl:blue:cdrwa", "cli export /red/b " + export + "2", "cli delete /red/b"} {
+		a.succeeds(command, "")
+	}
+	a.fails("cli import "+export+"2 /red/b", others) // blue may be a former owner
 }

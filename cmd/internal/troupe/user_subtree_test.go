@@ -298,8 +298,8 @@ func TestCopiesReplaceOnlyTheOwner(t *testing.T) {
 	shared, public := filepath.Join(t.TempDir(), "shared"), filepath.Join(t.TempDir(), "public")
 	for _, command := range []string{
 		"user add red --password-stdin --subtree /red", "user add blue --password-stdin --subtree /blue --sealed",
-		"cli create /red/a v sasl:bob:cdrwa,sasl:red:cdrwa", "cli copy /red/a /blue/a", "cli move -f /red/a /red/moved",
-		"cli create /red/b v sasl:bob:r,sasl:red:cdrwa,sasl:blue:cdrwa", "cli export /red/b " + shared, "cli import " + shared + " /blue/b",
+		"cli create /red/a v sasl:bob:cdrwa,sasl:red:cdrwa", "cli copy -f /red/a /blue/a", "cli move -f /red/a /red/moved",
+		"cli create /red/b v sasl:bob:r,sasl:red:cdrwa,sasl:blue:cdrwa", "cli export /red/b " + shared, "cli import -f " + shared + " /blue/b",
 		"cli create /red/c v sasl:red:cdrwa,world:anyone:r", "cli create /red/c/d v sasl:red:cdrwa,world:anyone:r", "cli export /red/c " + public,
 	} {
 		a.succeeds(command, "")

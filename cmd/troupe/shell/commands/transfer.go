@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
@@ -80,7 +82,7 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 		}
 	}
 	if err == nil {
-		err = t.checkOtherUsers(p)
+		err = t.checkOtherUsers(ctx, p)
 	}
 	if err != nil || each == nil {
 		return p, err
@@ -92,16 +94,38 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 }
 
 // checkOtherUsers refuses ACLs of the source that would open a private subtree to other users. A dry run only names them.
-func (t *transfer) checkOtherUsers(p *subtree.Plan) error {
+func (t *transfer) checkOtherUsers(ctx context.Context, p *subtree.Plan) error {
 	if len(p.OtherUsers) == 0 || t.a.has("acl") {
 		return nil
 	}
 	harm := admincall.OtherUsersWarning(p.OtherUsers)
-	if t.a.has("dry-run") {
+	shared, err := t.restoresShares(ctx, p.OtherUsers)
+	if err != nil {
+		return err
+	}
+	if shared || t.a.has("dry-run") {
 		t.env.warn(harm)
 		return nil
 	}
 	return t.env.insist(t.a, errors.New(harm))
+}
+
+// restoresShares reports whether an export returns to its own path, and each ACL that names the other users also names the owner. They
+// have then already shared these nodes. The ACLs of a former owner do not name its successor.
+func (t *transfer) restoresShares(ctx context.Context, others []string) (bool, error) {
+	file, ok := t.source.(*subtree.File)
+	if !ok || file.Source != t.to.Client.ServerPath(t.to.Path) {
+		return false, nil
+	}
+	isOwner := func(user string) bool { return !slices.Contains(others, user) }
+	shared := true
+	err := file.Nodes(ctx, func(n *subtree.Node) error {
+		if users := policy.AppendOthers(nil, n.ACL, ""); len(users) > 0 && !slices.ContainsFunc(users, isOwner) {
+			shared = false
+		}
+		return nil
+	})
+	return shared, err
 }
 
 // printNote prints a line in text format. In other formats it becomes a warning, so that it does not mix with the results.
