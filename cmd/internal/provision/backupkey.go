@@ -72,7 +72,7 @@ func identities(text []byte) map[string]bool {
 func (b *batch) inheritBackupKey(hosts []host) []file {
 	key, err := readBackupKey(b.dir, hosts)
 	if err != nil {
-		b.harm("%v", err)
+		b.risk("%v", err)
 	}
 	if key == nil {
 		return nil
@@ -80,7 +80,7 @@ func (b *batch) inheritBackupKey(hosts []host) []file {
 	for _, h := range hosts {
 		path := filepath.Join(b.dir, string(h), backupKeyFile)
 		if own, err := limited.ReadFile(path, limited.Keys); err == nil && !bytes.Equal(own, key) {
-			b.harm("the new hosts get %s, but the copies of other hosts differ: run troupe init --encrypt-backups --out %s",
+			b.risk("the new hosts get %s, but the copies of other hosts differ: run troupe init --encrypt-backups --out %s",
 				backupKeyPath(b.dir), messages.ShellWord(b.dir))
 		}
 	}

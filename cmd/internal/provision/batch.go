@@ -34,7 +34,7 @@ type batch struct {
 
 	obsolete []string // files that are removed after all others are written
 	warnings []string // for the user, once the files are written
-	harms    []string // the warnings that prevent a change of the hosts without --force
+	risks    []string // prevent a change of the hosts without --force
 }
 
 func (b *batch) warn(format string, args ...any) {
@@ -43,11 +43,10 @@ func (b *batch) warn(format string, args ...any) {
 	}
 }
 
-// harm adds a warning that is a reason to refuse the batch.
-func (b *batch) harm(format string, args ...any) {
-	b.warn(format, args...)
-	if text := fmt.Sprintf(format, args...); !slices.Contains(b.harms, text) {
-		b.harms = append(b.harms, text)
+// risk adds a reason to refuse a change of the hosts.
+func (b *batch) risk(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(b.risks, text) {
+		b.risks = append(b.risks, text)
 	}
 }
 

@@ -230,11 +230,11 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 		return err
 	}
 	if other := otherToken(i.out, s.Hosts); other != "" && len(c.added) > 0 {
-		b.harm("the new hosts get the join token in %s, but %s is different: if the ensemble uses that one, copy it to admin's directory "+
+		b.risk("the new hosts get the join token in %s, but %s is different: if the ensemble uses that one, copy it to admin's directory "+
 			"first, or they cannot join", filepath.Join(i.out, adminDir, tokenFile), other)
 	}
-	if len(b.harms) > 0 && !i.force {
-		return fmt.Errorf("nothing was changed:\n  %s\nPass --force to change the hosts anyway", strings.Join(b.harms, "\n  "))
+	if err := operate.RequireForce(cmd, b.risks, i.force); err != nil {
+		return err
 	}
 	if err := b.commit(); err != nil {
 		return err

@@ -257,11 +257,11 @@ func (b *batch) revokeHosts(hosts []host, s *settings, a *authority) error {
 	for _, h := range hosts {
 		certs := l.of(holder{member, string(h)})
 		if len(certs) == 0 {
-			b.harm("%s has no record of a certificate of %s: pass a copy of its file to troupe cert revoke, or use troupe cert rotate-ca", b.dir, h)
+			b.risk("%s has no record of a certificate of %s: pass a copy of its file to troupe cert revoke, or use troupe cert rotate-ca", b.dir, h)
 		}
 		for _, cert := range certs {
 			if issuer := l.revoker(a, cert); issuer == nil {
-				b.harm("%s has a certificate from another CA, with the serial number %X: revoke it there", h, cert.SerialNumber)
+				b.risk("%s has a certificate from another CA, with the serial number %X: revoke it there", h, cert.SerialNumber)
 			} else if err := l.add(a, issuer, cert); err != nil {
 				return err
 			}

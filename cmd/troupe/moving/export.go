@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -213,8 +212,8 @@ func (e *exportRun) once(ctx context.Context) (*exported, error) {
 		if err := zookeeper.WriteSnapshot(io.Discard, s.tree, options("checking")); err != nil {
 			return nil, err
 		}
-		if found := losses(s, &d.report, e.release); len(found) > 0 {
-			return nil, fmt.Errorf("%w:\n  %s\nPass --force to export anyway", errLossy, strings.Join(found, "\n  "))
+		if err := operate.RequireForce(e.cmd, losses(s, &d.report, e.release), false); err != nil {
+			return nil, fmt.Errorf("%w, so %w", errLossy, err)
 		}
 	}
 	d.Snapshot, d.Bytes, err = zookeeper.WriteFolder(disk.OSFS{}, filepath.ToSlash(e.dir), s.tree, options("writing"))
