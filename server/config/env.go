@@ -59,6 +59,7 @@ var (
 		"ZOO_CONF_DIR": true, "TROUPE_DEFAULTS": true, "TROUPE_CONFIG": true, "TROUPE_SERVER": true, "TROUPE_ADMIN": true,
 		"TROUPE_AUTH": true, "TROUPE_AUTH_FILE": true, "TROUPE_CONTEXT": true, "TROUPE_PROFILE": true,
 		"TROUPE_TIMEOUT": true, "TROUPE_FENCING_TOKEN": true, "TROUPE_AGE_KEY_FILE": true,
+		"TROUPE_BENCH_FROM_ENV": true, // has no effect, but the admin/env of release 0.7 exports it
 	}
 	// quietPrefixes begin more of the latter.
 	quietPrefixes = regexp.MustCompile(`^TROUPE_(TLS|SASL_USER|SASL_PASSWORD|JAAS|KERBEROS)(_|$)`)

@@ -17,7 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/server/backup/encryption"
 )
 
-// hostLists are the generated files in the admin's directory that list the hosts.
+// hostLists are the generated files in the admin's directory that list the hosts, in the block "hosts" of their templates.
+// That block must keep its form, or updateLists cannot find it in the files of earlier releases.
 var hostLists = []file{{path: "env", mode: secret}, {path: filepath.Join(prometheusDir, "prometheus.yml"), mode: public}}
 
 // sharedFiles are the same on all members. The admin's directory has the originals.
@@ -277,23 +278,27 @@ func (c *hostConfig) setJoin(s *settings) {
 	c.set("join", strings.Join(s.Addresses(s.ElectionPort), ","))
 }
 
-// updateLists adds the new versions of the files that list the hosts, and warns about those that the user has edited.
+// updateLists replaces the list in each file that lists the hosts, and warns if the user has edited that list. The other lines remain,
+// because the user or an earlier release may have written them.
 func (b *batch) updateLists(old, next *settings) error {
 	for _, f := range hostLists {
-		before, err := old.render(filepath.Base(f.path), "")
+		before, err := old.renderBlock(filepath.Base(f.path), "hosts", "")
 		if err != nil {
 			return err
 		}
-		after, err := next.render(filepath.Base(f.path), "")
+		after, err := next.renderBlock(filepath.Base(f.path), "hosts", "")
 		if err != nil {
 			return err
 		}
 		path := filepath.Join(b.dir, adminDir, f.path)
-		if current, err := limited.ReadFile(path, limited.Keys); err != nil || !bytes.Equal(current, before) {
+		current, _ := limited.ReadFile(path, limited.Keys) // an unreadable file causes the warning
+		info, err := os.Stat(path)
+		if err != nil || !bytes.Contains(current, before) {
 			b.warn("%s was edited or removed, so it was not updated: change its list of hosts yourself", path)
 			continue
 		}
-		b.replace(f.mode, after, adminDir, f.path)
+		mode := f.mode & info.Mode().Perm() // the user may have added secrets
+		b.replace(mode, bytes.ReplaceAll(current, before, after), adminDir, f.path)
 	}
 	stored, err := next.encode()
 	b.replace(public, stored, adminDir, settingsFile)

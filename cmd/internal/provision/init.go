@@ -31,8 +31,8 @@ passed with --add, --observer or --replace for only those hosts.
 --add, --observer and --replace write the directories of further hosts in DIR. They get the remaining hosts' current settings, the files
 that those name, and the aliases that all certificates share. --remove and --replace drop hosts, and revoke their certificates in each
 member-ca.pem; if members that run in DIR would lose their quorum, that becomes a printed step. These flags also change join= in each
-zoo.cfg, bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and, unless you have
-edited them, admin/env and the Prometheus configuration.
+zoo.cfg, bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and unedited host lists
+in admin/env and the Prometheus configuration.
 
 --encrypt-backups creates the key file DIR/admin/backup.key, gives each host a copy and backup.keyFile, and makes admin/env export
 $TROUPE_AGE_KEY_FILE. It is the default for an absolute or s3:// --backup-dir, unless you pass --encrypt-backups=false. Without HOST,

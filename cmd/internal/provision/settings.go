@@ -212,12 +212,17 @@ var templateFiles embed.FS
 
 // render executes the template of a generated file. The host is used only by zoo.cfg.
 func (s *settings) render(name string, h host) ([]byte, error) {
+	return s.renderBlock(name, name+".tmpl", h)
+}
+
+// renderBlock executes one block of a generated file's template.
+func (s *settings) renderBlock(name, block string, h host) ([]byte, error) {
 	t, err := template.New(name+".tmpl").Funcs(template.FuncMap{"join": strings.Join, "quote": messages.ShellWord}).
 		ParseFS(templateFiles, "templates/"+name+".tmpl")
 	if err != nil {
 		return nil, err
 	}
 	var text bytes.Buffer
-	err = t.Execute(&text, map[string]any{"S": s, "Host": h})
+	err = t.ExecuteTemplate(&text, block, map[string]any{"S": s, "Host": h})
 	return text.Bytes(), err
 }
