@@ -40,10 +40,10 @@ newest history is used.
 A session survives only if it was opened on ZooKeeper, or with session.passwords=zookeeper. TTL nodes, encoded values and a member that
 has lost data require --force.
 
---every keeps the directory up to date until you press Ctrl-C. Errors are reported and the export is retried. The previous snapshot is
-kept until the new one is on disk.
+--every keeps the directory up to date until you press Ctrl-C. It retries errors, but exits if --force becomes necessary. The
+previous snapshot remains until replaced.
 
-Exit codes: 0 exported; 1 not exported; 2 usage error.`
+Exit codes: 0 exported; 1 the last export failed; 2 usage error.`
 
 const exportExample = `  troupe export --zookeeper /var/lib/zookeeper --release 3.8 --data /var/lib/troupe
   troupe export --zookeeper /backups/zookeeper --every 10m --server zk1:2181,zk2:2181`
@@ -144,31 +144,35 @@ func (e *exportRun) run(ctx context.Context) error {
 	return e.repeat(ctx)
 }
 
-// repeat exports periodically until ctx is canceled, and then returns nil.
+// repeat exports periodically until ctx is canceled, and then returns an error if the last export has failed.
 func (e *exportRun) repeat(ctx context.Context) error {
 	next := time.NewTimer(0)
 	defer next.Stop()
+	stale := errors.New("nothing was exported: the first export was interrupted")
 	for first := true; ; {
 		select {
 		case <-ctx.Done():
-			return nil
+			return stale
 		case <-next.C:
 		}
 		next.Reset(e.every)
 		d, err := e.once(ctx)
 		e.line.Done()
 		switch {
-		case ctx.Err() != nil:
-			return nil
 		case errors.Is(err, errUnchanged):
+			stale = nil
 			continue
-		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(operate.UsageError)), first && errors.Is(err, errLossy):
-			return err // retrying cannot help
+		case err != nil && ctx.Err() != nil:
+			return stale
+		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(operate.UsageError)), errors.Is(err, errLossy):
+			return fmt.Errorf("%s was not updated: %w", e.dir, err) // only the operator can resolve these
 		case err != nil:
+			stale = fmt.Errorf("%s may be out of date, because the last export failed: %w", e.dir, err)
 			fmt.Fprintf(e.cmd.ErrOrStderr(), "%s export failed; retrying in %v: %s\n", now(), e.every,
 				err.Error()+operate.Hint(err))
 			continue
 		}
+		stale = nil
 		print := d.writeLine
 		if first {
 			print, first = d.write, false

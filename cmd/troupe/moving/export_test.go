@@ -58,6 +58,10 @@ func (e *ensemble) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	if call != 4 { // the fourth request finds no changes
 		e.create("/node"+strconv.Itoa(call), messages.TTLOwner(1000))
 	}
+	e.sendBackup(w)
+}
+
+func (e *ensemble) sendBackup(w http.ResponseWriter) {
 	file := filepath.Join(e.TempDir(), "b")
 	info := backup.Of(e.tree.Summary(), time.UnixMilli(1800000000000), "", "")
 	if _, err := backup.SaveTree(disk.OSFS{}, file, e.tree, 1, info); err != nil {
@@ -180,6 +184,36 @@ func TestExportRepeatedly(t *testing.T) {
 	}
 	if found, _ := filepath.Glob(filepath.Join(dir, "version-2", "snapshot.*")); len(found) != 1 || filepath.Base(found[0]) != "snapshot.2" {
 		t.Errorf("the folder has %v", found)
+	}
+}
+
+func TestRepeatedExportFailsIfItsCopyIsStale(t *testing.T) {
+	for _, refused := range []bool{true, false} {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		e := &ensemble{TB: t, tree: tree.New()}
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			switch call := e.calls.Add(1); {
+			case call == 1:
+				e.create("/plain", 0)
+				e.sendBackup(w)
+			case call > 2:
+				stop()
+			case refused:
+				e.create("/ttl", messages.TTLOwner(1000))
+				e.sendBackup(w)
+			default:
+				http.Error(w, "no leader", http.StatusServiceUnavailable)
+			}
+		}))
+		t.Cleanup(server.Close)
+		again := newExportRun()
+		again.every = time.Millisecond
+		again.cmd.SetContext(ctx)
+		r := cmdtest.Run(t, again.cmd, "--zookeeper", t.TempDir(), "--admin", server.URL)
+		if r.Err == nil || !strings.Contains(r.Stdout, "0x1") || errors.Is(r.Err, errLossy) != refused || (ctx.Err() == nil) != refused {
+			t.Errorf("refused %v: %v", refused, r)
+		}
 	}
 }
 
