@@ -59,4 +59,11 @@ func TestPasswordRotation(t *testing.T) {
 		c.Close()
 	}
 	a.awaitStatus("without a valid login")
+
+	if out, err := a.runWithInput("user passwd shop --keep-old --password-stdin", "third"); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	m.Kill()
+	a.fails("user passwd shop --drop-old", "does not respond")
+	a.succeeds("user passwd shop --drop-old --force", "has not listed its clients")
 }

@@ -49,6 +49,7 @@ func (s *store) findLogins(ctx context.Context, user, caller string, newest bool
 }
 
 // requireUnused refuses a change that invalidates the password of a connected client, which would fail only at its next reconnect.
+// A member that does not respond may have such clients.
 func (s *store) requireUnused(ctx context.Context, caller string, change *users.Change) error {
 	stored := s.directory.Refresh()
 	next, err := change.Apply(stored)
@@ -60,19 +61,27 @@ func (s *store) requireUnused(ctx context.Context, caller string, change *users.
 	drops := func(p users.Password) bool {
 		return len(p) > 0 && !slices.Equal(p, after.Password) && !slices.Equal(p, after.Previous)
 	}
-	var found []string
-	remedy := "give them the new password first"
-	if drops(before.Previous) {
-		found, _ = s.findLogins(ctx, change.Name, caller, false)
-	}
-	if len(found) == 0 && drops(before.Password) {
-		found, _ = s.findLogins(ctx, change.Name, caller, true)
-		remedy = "rotate the password with --keep-old"
-	}
-	if len(found) == 0 {
+	check := func(newest bool, remedy string) error {
+		found, silent := s.findLogins(ctx, change.Name, caller, newest)
+		if len(found) > 0 {
+			return refusal{fmt.Errorf("%s was not changed, because there are %s; %s, or pass --force",
+				change.Name, strings.Join(found, "; "), remedy)}
+		}
+		if len(silent) > 0 {
+			return refusal{fmt.Errorf("%s was not changed, because server %d does not respond, and its clients may still use the old "+
+				"password; retry when it responds, or pass --force", change.Name, silent[0])}
+		}
 		return nil
 	}
-	return refusal{fmt.Errorf("%s was not changed, because there are %s; %s, or pass --force", change.Name, strings.Join(found, "; "), remedy)}
+	if drops(before.Previous) {
+		if err := check(false, "give them the new password first"); err != nil {
+			return err
+		}
+	}
+	if drops(before.Password) {
+		return check(true, "rotate the password with --keep-old")
+	}
+	return nil
 }
 
 // rotationWarnings reports the clients and ACLs that depend on an earlier password of a user.
