@@ -121,6 +121,9 @@ func ParseServers(s string) (servers []string, chroot string, err error) {
 		if err != nil {
 			return nil, "", err
 		}
+		if strings.HasPrefix(addr, ":") || strings.HasPrefix(addr, "[]") { // "$HOST:2181" with an unset variable must not mean localhost
+			return nil, "", fmt.Errorf("invalid server address %q: the host is empty; expected host:port, such as localhost:2181", part)
+		}
 		servers = append(servers, addr)
 	}
 	if len(servers) == 0 {

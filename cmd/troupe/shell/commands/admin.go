@@ -50,11 +50,7 @@ type admin struct{ port *adminport.Port }
 
 // adminAt returns the admin server at [https://]host:port[/path]. The path is a proxy's prefix, or the server's admin.commandURL.
 func (env *Env) adminAt(ctx context.Context, address string) (admin, error) {
-	o := adminport.Options{Admin: address, HTTP: env.httpClient()}
-	if strings.HasPrefix(address, ":") {
-		o.Admin = "127.0.0.1" + address
-	}
-	port, err := adminport.Find(ctx, o)
+	port, err := adminport.Find(ctx, adminport.Options{Admin: address, HTTP: env.httpClient()})
 	if err != nil {
 		return admin{}, fmt.Errorf("invalid --admin %q: expected host:port, for example %s", config.HideSecrets(address), DefaultAdmin)
 	}

@@ -75,7 +75,7 @@ func TestAdminErrorResponses(t *testing.T) {
 		{"top", 503, "no leader", "no leader"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.body, c.status) }))
-		err := run(t.Context(), &Env{Out: io.Discard, Admin: strings.TrimPrefix(server.URL, "http://127.0.0.1")}, c.line)
+		err := run(t.Context(), &Env{Out: io.Discard, Admin: server.URL}, c.line)
 		server.Close()
 		if err == nil || !strings.Contains(Explain(err), c.want) {
 			t.Errorf("%s with status %d: %v; want %q", c.line, c.status, err, c.want)
@@ -90,5 +90,16 @@ func TestAdminSilent(t *testing.T) {
 	env := &Env{Out: io.Discard, Admin: strings.TrimPrefix(gone.URL, "http://")}
 	if err := run(t.Context(), env, "leader"); err == nil || !strings.Contains(Explain(err), "admin.serverPort") {
 		t.Errorf("without a server: %v", err)
+	}
+}
+
+func TestAdminWithoutHostIsRefused(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("localhost received a request") }))
+	defer server.Close()
+	for _, line := range []string{"leader", "history /a"} {
+		env := &Env{Out: io.Discard, Servers: server.Listener.Addr().String(), Admin: strings.TrimPrefix(server.URL, "http://127.0.0.1")}
+		if err := run(t.Context(), env, line); err == nil || !strings.Contains(err.Error(), "expected host:port") {
+			t.Errorf("%s: %v", line, err)
+		}
 	}
 }
