@@ -12,8 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
-// thousands matches numbers such as 10,000 and 2,500, but not a plausible rate and burst, such as 10,100 or 100,500.
-var thousands = regexp.MustCompile(`^([1-9]\d{0,2},0|[1-9],\d|[1-4]\d,[5-9])\d\d\b`)
+// thousands matches a rate and a burst that also read as one number, such as 10,000 or 12,250.
+var thousands = regexp.MustCompile(`^[1-9]\d{0,2},\d{3}\b`)
 
 // severalLimits matches a line such as "red=5 blue=5" or "red: 5 blue=5". It also matches one with a certificate's subject, such as
 // "CN=1 north=5".

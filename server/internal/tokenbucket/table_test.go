@@ -71,14 +71,16 @@ func TestInvalidTableIsParsedInOnePass(t *testing.T) {
 
 func TestThousandsSeparators(t *testing.T) {
 	for _, numbers := range []string{
-		"10000", "10_000", "10,100", "100,200", "100,500", "10, 000", "5, 500", "0,100", "0.125", "1.5", "1000,2000", "5,1000", "10.0000",
+		"10000", "10_000", "10,50", "100, 200", "100,5000", "10, 000", "5, 500", "0,100", "0.125", "1.5", "1000,2000", "5,1000", "10.0000",
 	} {
 		if _, err := ParseTable("a="+numbers, nil); err != nil {
 			t.Errorf("%q: %v", numbers, err)
 		}
 	}
 	previous := map[string]Limit{"a": {5000, 5000}}
-	for _, numbers := range []string{"10,000", "1,000", "250,000", "2,500", "12,500", "1,000.5", "10.000", "1.500", "10,1.000", " 10,000 "} {
+	for _, numbers := range []string{
+		"10,000", "1,000", "250,000", "2,500", "12,250", "20,500", "50,500", "100,200", "1,000.5", "10.000", "1.500", "10,1.000", " 10,000 ",
+	} {
 		if limits, err := ParseTable("a="+numbers, previous); !failsInLine(err, 1) || !maps.Equal(limits, previous) {
 			t.Errorf("%q: got %v, %v", numbers, limits, err)
 		}
