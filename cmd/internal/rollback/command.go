@@ -61,7 +61,11 @@ func run(cmd *cobra.Command, f *operate.Flags, r revision) error {
 	api, err := inCluster()
 	if err == nil {
 		// Helm leaves this Job behind when an upgrade times out, and it would remove members after the rollback.
-		if err := api.cancelJob(ctx, r.name+"-scale-down"); err != nil {
+		err := api.cancelJob(ctx, r.name+"-scale-down")
+		if errors.Is(err, errJobActive) {
+			return fmt.Errorf("%w\nDelete the Job %s-scale-down and its pods, and repeat the rollback", err, r.name)
+		}
+		if err != nil { // without a Role, no rollback can read the Job, whether or not it exists
 			cmd.PrintErrln("warning: cannot cancel the scale-down Job:", err)
 		}
 	}

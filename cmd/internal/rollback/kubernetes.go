@@ -25,7 +25,10 @@ const (
 	pollInterval = 250 * time.Millisecond
 )
 
-var errNotFound = errors.New("not found")
+var (
+	errNotFound  = errors.New("not found")
+	errJobActive = errors.New("cannot cancel the scale-down Job, which may still remove members")
+)
 
 // kubernetes is a client of the API server. It sends only GET and DELETE requests, which do not justify linking client-go.
 type kubernetes struct {
@@ -182,7 +185,8 @@ func (k *kubernetes) awaitDeletion(ctx context.Context, collection string, names
 	return nil
 }
 
-// cancelJob deletes a Job and its pods. A Job that has failed is kept for its log.
+// cancelJob deletes a Job and its pods. A Job that has failed is kept for its log. The error wraps errJobActive if an unfinished Job
+// is known to remain.
 func (k *kubernetes) cancelJob(ctx context.Context, name string) error {
 	var job object
 	err := k.call(ctx, http.MethodGet, k.jobs+name, &job)
@@ -191,5 +195,9 @@ func (k *kubernetes) cancelJob(ctx context.Context, name string) error {
 	} else if err != nil {
 		return err
 	}
-	return k.remove(ctx, k.jobs, "Foreground", name)
+	err = k.remove(ctx, k.jobs, "Foreground", name)
+	if err != nil && !slices.Contains(job.Status.Conditions, condition{"Complete", "True"}) {
+		return fmt.Errorf("%w: %w", errJobActive, err)
+	}
+	return err
 }
