@@ -9,7 +9,7 @@ import (
 // OtherUsersWarning describes the users that an import or a restore admits to a subtree that they do not own.
 func OtherUsersWarning(names []string) string {
 	return "the source's ACLs admit users that do not own the destination's subtree: " + messages.Printable(strings.Join(names, ", ")) +
-		". If one is a former owner, replace its entries with troupe cli setAcl"
+		". If one is a former owner, replace its entries with troupe cli setAcl once the nodes are written"
 }
 
 // OtherUsersRisk returns OtherUsersWarning as a list for operate.RequireForce, which is empty if there are no names.

@@ -43,7 +43,7 @@ func NewUndelete() *cobra.Command {
 	f := operate.Add(cmd, true)
 	set := cmd.Flags()
 	set.BoolVar(&dryRun, "dry-run", false, "only show what would be restored")
-	set.BoolVar(&force, "force", false, "accept ACLs that admit other users to a private subtree")
+	set.BoolVarP(&force, "force", "f", false, "accept ACLs that admit other users to a private subtree")
 	set.StringVar(&as, "as", "", "restore to this path instead of the original one")
 	set.StringVar(&at, "at", "", "restore the state right after the transaction with this zxid, for example 0x100000005")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -133,7 +133,7 @@ func TestOperatorCommandsUseChrootAndCurrentNode(t *testing.T) {
 		step{"history x", ".*deleted.*created.*old.*"},
 		step{"history x --json", `{"path":"/app/x"[^\n]*`},
 		step{"undelete x", "/app/x was deleted.*confirmation required.*"},
-		step{"undelete -y x -as copy", "Restored at /app/copy: 1 node.*"},
+		step{"undelete -y -f x -as copy", "Restored at /app/copy: 1 node.*"},
 		step{"get copy", "old"},
 		step{"status", "(ok|degraded).*"},
 	)

@@ -12,6 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
+var errLocksOut = errors.New("you will not be able to change this ACL again: it grants the admin permission (a) to none of your identities")
+
 // changedACL is a node whose ACL differs from the one to be set.
 type changedACL struct {
 	Path string            `json:"path"`
@@ -40,23 +42,23 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 	if err != nil {
 		return err
 	}
-	doing := fmt.Sprintf("change the ACL of %s at and below %s", operate.Count(r.Nodes+r.Denied, "node"), path)
-	if out {
-		doing += ", and lose the permission to change it again"
-		env.warn("you will not be able to change this ACL again: it grants the admin permission (a) to none of your identities")
-	}
+	total := r.Nodes + r.Denied
 	if a.has("dry-run") {
+		if out {
+			env.warn(errLocksOut.Error())
+		}
 		if err := list.End(); err != nil {
 			return err
 		}
-		total := r.Nodes + r.Denied
 		return env.printNote(fmt.Sprintf("nothing was changed; would change %d of %s", total-r.Same, operate.Count(total, "node")))
 	}
-	nodes := int(r.Nodes + r.Denied)
 	if out {
-		nodes = max(nodes, manyNodes+1) // prompt even if only a few nodes change
+		if err := env.insist(a, errLocksOut); err != nil {
+			return err
+		}
 	}
-	if err := env.Consent(Change{Place: path, Doing: doing, Nodes: nodes, Forced: a.has("f")}); err != nil {
+	doing := fmt.Sprintf("change the ACL of %s at and below %s", operate.Count(total, "node"), path)
+	if err := env.Consent(Change{Place: path, Doing: doing, Nodes: int(total), Recursive: true, Forced: a.has("f")}); err != nil {
 		return err
 	}
 	return env.applyACL(ctx, a, r, acl, version, progress)

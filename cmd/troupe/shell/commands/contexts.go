@@ -57,20 +57,21 @@ func (env *Env) Open(ctx context.Context, place string) (c *client.Client, path 
 
 // Change describes a change that a command is about to make.
 type Change struct {
-	Place   string // one affected node, in the form that Env.Open accepts; a node in another context must have been opened first
-	Doing   string // such as "delete 120 nodes at and below /app"
-	Nodes   int    // the number of nodes to delete or change
-	Deletes bool   // at least one node is deleted
-	Forced  bool   // the user passed -f; a protected context still prompts
+	Place     string // one affected node, in the form that Env.Open accepts; a node in another context must have been opened first
+	Doing     string // such as "delete 120 nodes at and below /app"
+	Nodes     int    // the number of nodes to delete or change
+	Deletes   bool   // at least one node is deleted
+	Recursive bool   // existing nodes at and below Place are changed
+	Forced    bool   // the user passed -f; a protected context still prompts
 }
 
 // Consent asks for confirmation if a change needs it. If it returns an error, the caller must not change anything. In a protected
 // context, deleting any node or changing several nodes requires the context's name: the user types it, or a script passes it with
-// --confirm. In other contexts, an interactive user is asked before more than manyNodes nodes are changed. A deletion at the
-// root always needs a confirmation or -f, because an unset variable turns "/$APP" into that path.
+// --confirm. In other contexts, an interactive user is asked before more than manyNodes nodes are changed. A deletion or a
+// recursive change at the root always needs a confirmation or -f, because an unset variable turns "/$APP" into that path.
 func (env *Env) Consent(c Change) error {
 	name, path := SplitPlace(c.Place)
-	atRoot := c.Deletes && path == messages.RootPath
+	atRoot := (c.Deletes || c.Recursive) && path == messages.RootPath
 	if atRoot && !c.Forced && env.Confirm == nil {
 		return fmt.Errorf("Refusing to %s without a terminal: check the path, or pass -f if you mean the root", c.Doing)
 	}

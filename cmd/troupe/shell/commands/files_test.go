@@ -138,6 +138,10 @@ func TestImportFindsAValueAboveTheLimit(t *testing.T) {
 		expect("", limit-200, "2 added")
 		expect("-dry-run", limit+1, refused)
 		expect("-skip", limit+1, "nothing to do")
+		expect("-overwrite", limit+1, refused)
+		if err := c.Close(); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

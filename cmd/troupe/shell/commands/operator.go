@@ -36,7 +36,7 @@ func nodeHistoryCommand() *Command {
 
 func undeleteCommand() *Command {
 	return operator(history.NewUndelete, &Command{
-		Name: "undelete", Usage: "[-dry-run] [-yes] [-as new-path] path", Least: 1, Most: 1,
+		Name: "undelete", Usage: "[-dry-run] [-yes] [-force] [-as new-path] path", Least: 1, Most: 1,
 		About:   `restores a deleted node and its descendants, as "troupe undelete" does`,
 		Example: "undelete /services/mail",
 	})
@@ -126,9 +126,6 @@ func (env *Env) attachment() (*attach.Shell, error) {
 		return nil, err
 	}
 	port := adminport.Options{Servers: strings.Join(servers, ","), Admin: env.Admin, HTTP: env.httpClient()}
-	if strings.HasPrefix(port.Admin, ":") {
-		port.Admin = "127.0.0.1" + port.Admin
-	}
 	if env.Servers == operate.DefaultServer && env.Admin == DefaultAdmin { // the default admin port may belong to another ensemble
 		port.Admin, port.AnyEnsemble = "", true
 	}

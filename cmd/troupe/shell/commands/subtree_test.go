@@ -124,7 +124,7 @@ func TestConfirmationPrompts(t *testing.T) {
 		t.Error(question)
 	}
 	h.expect("setAcl -R /a world:anyone:r", "error: Nothing was changed")
-	if !strings.Contains(question, "lose the permission to change it again") {
+	if !strings.Contains(question, "not be able to change this ACL again") {
 		t.Error(question)
 	}
 	h.expect("ls /", "[a, c, zookeeper]")
@@ -149,4 +149,21 @@ func TestWatchesBeforeDeleting(t *testing.T) {
 	h.expect("delete -r -dry-run /a", "3 watches on the node itself")
 	answer = `{"watchers":[],"total":3,"missing":[{"member":2}]}`
 	h.expect("delete -r -dry-run /a", "watches are unknown")
+}
+
+func TestScriptsNeedForceForRiskyRecursiveChanges(t *testing.T) {
+	h := newCLIHarness(t)
+	h.expect("create /a old", "")
+	h.expect("setAcl -R /a digest:typo:x:cdrwa", "error: Nothing was changed: you will not be able")
+	h.expect("setAcl -R / world:anyone:cdra", "error: Refusing to change the ACL")
+	h.expect("set /a new", "")
+	export := "{\"format\":\"troupe-export/1\"}\n{\"path\":\".\"}\n{\"path\":\"a\",\"data\":\"other\"}\n{\"nodes\":2}"
+	h.env.In = strings.NewReader(export)
+	h.expect("import -overwrite - /", "error: Refusing to")
+	h.expect("get /a", "new")
+	h.env.In = strings.NewReader(export)
+	h.expect("import -overwrite -f - /", "changed")
+	h.expect("setAcl -R -f / world:anyone:cdra", "error: 1 node is unchanged") // /zookeeper/config is read-only
+	h.expect("setAcl -R -f /a digest:other:x:cdrwa", "")
+	h.expect("get /a", "error: Insufficient permission")
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -79,6 +80,7 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 		_, changed, _ := t.parts(p)
 		if err = p.CheckSize(ctx, changed > 0); err != nil {
 			err = fmt.Errorf("Nothing was changed: %w", &explained{err})
+			t.awaitReconnect(ctx)
 		}
 	}
 	if err == nil {
@@ -166,6 +168,13 @@ func (t *transfer) describe(p *subtree.Plan) string {
 
 const newCounters = "versions and times are reset, because only an administrator can preserve them"
 
+// awaitReconnect lets the client reconnect, so that it can close its session. A server disconnects a client whose request is too large.
+func (t *transfer) awaitReconnect(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	_ = t.to.Client.WaitConnected(ctx) // closing the session reports a failure
+}
+
 // checkConflicts returns an error if existing nodes differ and no option specifies how to handle them.
 func (t *transfer) checkConflicts(p *subtree.Plan) error {
 	if p.Changed == 0 || t.a.has("skip") || t.a.has("overwrite") {
@@ -180,7 +189,7 @@ func (t *transfer) consent(p *subtree.Plan) error {
 	added, changed, deleted := t.parts(p)
 	return t.env.Consent(Change{
 		Place: t.place, Doing: fmt.Sprintf("write at and below %s (%s)", t.place, t.describe(p)), Nodes: int(added + changed + deleted),
-		Deletes: deleted > 0, Forced: t.a.has("f"),
+		Deletes: deleted > 0, Recursive: changed > 0, Forced: t.a.has("f"),
 	})
 }
 
