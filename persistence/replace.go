@@ -40,6 +40,15 @@ func RestoreZxidAlone(last, newest messages.Zxid) messages.Zxid {
 	return zxid
 }
 
+// unknownEpochs is the assumed maximum number of elections that an ensemble has held since it made a backup.
+const unknownEpochs = 10_000
+
+// BeyondFork returns a zxid above all that the ensemble which made a backup may have issued since. The argument is the last transaction in
+// the backup. A restore uses the result in its place, unless this ensemble has the whole history after the backup.
+func BeyondFork(newest messages.Zxid) messages.Zxid {
+	return messages.MakeZxid(newest.Epoch()+unknownEpochs, 0)
+}
+
 // IsRestore reports whether zxid belongs to a restore.
 func IsRestore(zxid messages.Zxid) bool { return zxid.Counter() >= restoreCounters }
 

@@ -15,13 +15,13 @@ var ErrHasData = errors.New("data already exists")
 // BeginWith initializes an empty server with the tree from a backup. The store takes ownership of the tree. The argument alone is true
 // for a standalone server.
 //
-// The node counters keep their values from the backup, because this server cannot know how far the original ensemble has advanced. The
-// tree records that it started from a backup, so that a later restore of the same backup into the running ensemble raises the counters
-// by a safety margin.
+// The counters are raised as in a restore of another ensemble's backup into an empty ensemble. The result depends only on the backup, so
+// all members get the same tree. The tree records that it started from a backup, so that a later restore of the same backup gets the
+// safety margin too.
 //
-// On an ensemble member, the restored state has a zxid in epoch 0, and acceptedEpoch is set to the backup's epoch. The member therefore
-// wins an election against members without data, but loses against any ensemble that has had a leader. The first new epoch is higher
-// than the epoch of every zxid in the backup.
+// On an ensemble member, the restored state has a zxid in epoch 0, and acceptedEpoch is set to the epoch of the nodes' raised zxids. The
+// member therefore wins an election against members without data, but loses against any ensemble that has had a leader. The first new
+// epoch is higher than the epoch of every node.
 func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err error) {
 	if err := checkEpoch(t); err != nil {
 		return err
@@ -41,15 +41,14 @@ func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err err
 	if last := r.Tree.LastZxid(); last != 0 {
 		return fmt.Errorf("%w in %s, up to transaction %v", ErrHasData, s.dir.EpochDir, last)
 	}
-	newest := t.LastZxid()
-	zxid := RestoreZxidAlone(0, newest)
+	zxid := RestoreZxidAlone(0, BeyondFork(t.LastZxid()))
+	t.Found(zxid, r.Tree)
 	if !alone {
-		zxid = messages.MakeZxid(0, restoreCounters)
-		if err := s.SetEpoch(AcceptedEpochFile, max(1, newest.Epoch())); err != nil {
+		if err := s.SetEpoch(AcceptedEpochFile, zxid.Epoch()); err != nil {
 			return err
 		}
+		zxid = messages.MakeZxid(0, restoreCounters)
 	}
-	t.Fork(newest)
 	p, err := s.PrepareReplacement(t, zxid, r.Tree.ConfigNode())
 	if err != nil {
 		return err

@@ -253,7 +253,8 @@ func (s *Server) seed() (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("start from a backup: %w", err)
 		}
-		return fmt.Sprintf("backup %v %v", t.LastZxid(), t.Digest()), nil
+		// The text differs from that of release 0.7, which does not raise the counters and would start with another tree.
+		return fmt.Sprintf("raised backup %v %v", t.LastZxid(), t.Digest()), nil
 	}
 	if names, _ := s.o.FS.ReadDir(filepath.Join(s.config.Data.Dir, "version-2")); len(names) > 0 {
 		return "ZooKeeper", nil

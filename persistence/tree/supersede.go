@@ -26,6 +26,16 @@ func (t *Tree) Supersede(source messages.Zxid) *Supersession {
 	return &Supersession{t: t, source: source, forked: t.ForkedAfter(source)}
 }
 
+// Found turns a backup's tree into the first state of a new ensemble, by restoring it at the given zxid in place of an empty tree.
+func (t *Tree) Found(zxid messages.Zxid, empty *Tree) {
+	source := t.zxid
+	t.Fork(source)
+	s := t.Supersede(source)
+	t.Restore(zxid, empty.ConfigNode())
+	s.Finish(empty, 0)
+	t.Fork(source) // Finish has adopted the empty tree's record
+}
+
 // anticipateBatch is the number of nodes that are looked up at a time while the live tree's writer is blocked.
 const anticipateBatch = 256
 

@@ -117,10 +117,16 @@ func TestNewEnsembleBeginsWithABackup(t *testing.T) {
 			Voters: servers, OnDisk: true, Change: func(_ *servertest.Member, o *server.Options) { o.Restore = name },
 		})
 		c := e.Connect()
-		if stat, err := c.Exists(t.Context(), "/old"); err != nil || stat.Czxid != zxid {
-			t.Errorf("%d servers: %+v %v", servers, stat, err)
+		restored, err := c.Exists(t.Context(), "/old")
+		if err != nil || restored.Mzxid < persistence.BeyondFork(zxid) || restored.Version <= tree.UnknownWrites {
+			t.Errorf("%d servers: the counters have no margin: %+v %v", servers, restored, err)
 		}
-		if _, stat, err := c.CreateStat(t.Context(), "/new", nil, client.CreateOptions{}); err != nil || stat.Czxid.Epoch() <= zxid.Epoch() {
+		for _, m := range e.Members {
+			if stat, err := m.Connect().Exists(t.Context(), "/old"); err != nil || stat != restored {
+				t.Errorf("%v has %+v %v, want %+v", m, stat, err, restored)
+			}
+		}
+		if _, stat, err := c.CreateStat(t.Context(), "/new", nil, client.CreateOptions{}); err != nil || stat.Czxid <= restored.Mzxid {
 			t.Errorf("%d servers: a new node has %+v %v", servers, stat, err)
 		}
 		_ = c.Close()

@@ -268,7 +268,14 @@ func (s storedData) expectRestored(source, listing string, keys ...string) {
 			o.RestoreAt = archive.When{Zxid: s.recorded(listing)["/archived"].stat.Czxid}
 		},
 	})
-	s.expectNodes(e.Connect(storedSuperuser), listing)
+	withoutCounters := func(nodes map[string]storedNode) map[string]storedNode { // a restore raises them
+		for name, n := range nodes {
+			n.stat = messages.Stat{Ctime: n.stat.Ctime, Mtime: n.stat.Mtime, EphemeralOwner: n.stat.EphemeralOwner}
+			nodes[name] = n
+		}
+		return nodes
+	}
+	s.compare(listing, withoutCounters(s.served(e.Connect(storedSuperuser))), withoutCounters(s.recorded(listing)))
 	e.StopAll()
 }
 
