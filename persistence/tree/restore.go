@@ -73,8 +73,8 @@ func (t *Tree) setRecovery(zxid messages.Zxid, c ConfigNode) {
 	}
 }
 
-// Adopt replaces the subtree at a path with the persistent nodes that another tree has there. The path's parent must exist, and the subtree
-// must not contain built-in nodes. The tree must not be in use yet.
+// Adopt replaces the subtree at a path with the persistent nodes that another tree has there. The path's parent must exist. The only
+// built-in node in the subtree may be /zookeeper/quota, whose descendants alone are replaced. The tree must not be in use yet.
 func (t *Tree) Adopt(from *Tree, path string) {
 	var out Result
 	h := messages.TxnHeader{Zxid: t.zxid}
@@ -84,21 +84,44 @@ func (t *Tree) Adopt(from *Tree, path string) {
 	}
 	slices.Sort(old)
 	for _, name := range slices.Backward(old) {
-		_ = t.delete(&h, name, &out) // its children have been deleted
+		if name != messages.QuotaPath {
+			_ = t.delete(&h, name, &out) // its children have been deleted
+		}
 	}
 	n, ok := from.LookupString(path)
 	if !ok || n.Owner().IsEphemeral() {
 		return
 	}
-	parent, _ := t.LookupString(messages.ParentPath(path))
-	h.Time = n.Stat().Mtime
-	_ = t.create(&h, &messages.CreateTxn{ // the node does not exist
-		Path: path, Data: n.Data(), ACL: n.ACL(), Owner: n.Owner(), ParentCreates: parent.Creates() + 1,
-	}, &out, &OpResult{})
+	t.add(&messages.CreateTxn{Path: path, Data: n.Data(), ACL: n.ACL(), Owner: n.Owner()}, n.Stat().Mtime)
 	for child := range n.Children {
 		t.Adopt(from, messages.JoinPath(path, string(child.Name())))
 	}
 }
+
+// add creates a node, unless it exists or its parent does not.
+func (t *Tree) add(b *messages.CreateTxn, timeMs int64) {
+	if parent, ok := t.LookupString(messages.ParentPath(b.Path)); ok {
+		b.ParentCreates = parent.Creates() + 1
+		_ = t.create(&messages.TxnHeader{Zxid: t.zxid, Time: timeMs}, b, &Result{}, &OpResult{})
+	}
+}
+
+// Ensure sets the ACL of a node. If the node is missing or ephemeral, Ensure creates a persistent one without data at the given time,
+// provided that its parent exists. The tree must not be in use yet.
+func (t *Tree) Ensure(path string, acl []messages.ACL, createdMs int64) {
+	n, ok := t.LookupString(path)
+	if ok && !n.Owner().IsEphemeral() {
+		_ = t.setACL(&messages.SetACLTxn{Path: path, ACL: acl, Version: n.Aversion()}, &OpResult{}) // the node exists
+		return
+	}
+	if ok {
+		_ = t.delete(&messages.TxnHeader{Zxid: t.zxid}, path, &Result{}) // an ephemeral node has no children
+	}
+	t.add(&messages.CreateTxn{Path: path, ACL: acl}, createdMs)
+}
+
+// ReplaceData replaces the data of an existing node, and leaves its stat unchanged. The tree must not be in use yet.
+func (t *Tree) ReplaceData(path string, data []byte) { t.setQuietly(path, data) }
 
 // NameMembers sets /zookeeper/config to this server's membership in a tree that came from ZooKeeper. The tree must not be in use yet.
 func (t *Tree) NameMembers(text string) { t.setQuietly(messages.ConfigPath, []byte(text)) }

@@ -83,20 +83,19 @@ func (a *Server) storedRootACL(r *http.Request) ([]messages.ACL, bool) {
 // RestoreTarget describes the ensemble that a restore would write to.
 type RestoreTarget struct {
 	Ensemble string `json:"ensemble"` // its id, or "" if it has none yet
-	// New is the result of restore.Service.IsNew. It is nil if the server is not serving, or runs release 0.7 or earlier.
-	New *bool `json:"new,omitempty"`
+	// New is the result of restore.Service.IsNew, which is known only if the server is serving. It is nil in release 0.7 and earlier.
+	New     *bool `json:"new"`
+	Serving bool  `json:"serving"`
 }
 
 // ensembleRoute responds to GET /restore?ensemble.
 func (a *Server) ensembleRoute(w http.ResponseWriter) {
-	var target RestoreTarget
+	target := RestoreTarget{New: new(false)}
 	if a.env.Store != nil && a.env.Store.EnsembleID() != 0 {
 		target.Ensemble = a.env.Store.EnsembleID().String()
 	}
 	if a.env.Restores != nil {
-		if isNew, ok := a.env.Restores.IsNew(); ok {
-			target.New = &isNew
-		}
+		*target.New, target.Serving = a.env.Restores.IsNew()
 	}
 	a.writeJSON(w, http.StatusOK, target)
 }

@@ -28,8 +28,9 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		wanted.DryRun, err = flag(query, "dry_run")
 	}
-	if err == nil {
-		wanted.KeepUsers, err = flag(query, "keep_users")
+	if err == nil && query.Has("keep_users") {
+		wanted.KeepUsers = new(bool)
+		*wanted.KeepUsers, err = flag(query, "keep_users")
 	}
 	progress := false
 	if err == nil {

@@ -22,7 +22,7 @@ type Difference struct {
 	Added   int64  `json:"added"`
 	Changed int64  `json:"changed"`
 	Deleted int64  `json:"deleted"`
-	// Kept counts nodes that are not in the backup but are kept anyway: clients' ephemeral nodes and their ancestors.
+	// Kept counts nodes that are not in the backup but are kept anyway: ephemeral nodes, roots of users' subtrees, and their ancestors.
 	Kept  int64 `json:"kept"`
 	Bytes int64 `json:"bytes"` // size of the added and changed data
 	// Subtrees lists up to MostSubtrees child subtrees that differ, those with the most differences first.
@@ -230,7 +230,7 @@ func (r *restorer) deleteSurplus(path string) error {
 	return nil
 }
 
-// remove deletes a subtree, except for ephemeral nodes and their ancestors.
+// remove deletes a subtree, except for ephemeral nodes, the roots of users' subtrees, and their ancestors.
 func (r *restorer) remove(path string) (stays bool, err error) {
 	names, ephemeral, err := r.children(path)
 	for i, name := range names {
@@ -242,7 +242,7 @@ func (r *restorer) remove(path string) (stays bool, err error) {
 		}
 		stays = stays || left
 	}
-	if err != nil || stays {
+	if _, owned := r.owners.now[path]; err != nil || stays || owned {
 		r.counter.add(path, kept, 0)
 		return true, err
 	}
@@ -285,8 +285,9 @@ func (r *restorer) restore(path string) error {
 		r.counter.add(path, kept, 0)
 		return nil
 	}
-	if s := r.owners.now.At(path); s.User != "" && now.exists && s.Opens(then.ACL) {
-		then.ACL = now.ACL // a restore opens no node in the subtree of a user
+	protected := path == messages.RootPath || r.owners.now.At(path).Overrules(r.owners.then().At(path), then.ACL)
+	if protected && now.exists && !slices.Equal(then.ACL, now.ACL) {
+		then.ACL = now.ACL // a restore opens neither / nor a node in the subtree of a user
 	} else if !slices.Equal(then.ACL, now.ACL) || r.owners.then().At(path).User != "" { // only a record can overrule a current ACL
 		then.ACL = r.owners.acl(&then, path)
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/internal/protection"
@@ -39,14 +38,8 @@ type Changes struct {
 	Counts
 	Sessions int       `json:"sessions_ending"`
 	Subtrees []Subtree `json:"subtrees"` // largest changes first; changes outside the listed subtrees are counted under "/"
-	// UsersDiffer means that the restore replaces the stored users by ones with other names, passwords or roles.
-	UsersDiffer bool `json:"users_differ,omitempty"`
-	// DroppedUsers names the current users that the backup lacks.
-	DroppedUsers []string `json:"dropped_users,omitempty"`
-	// OpensRoot means that the backup's ACL of / lets every client change it, and the current one does not.
-	OpensRoot bool `json:"opens_root,omitempty"`
-	// ChangedQuotas lists the first 20 paths whose hard quota the restore adds, changes or removes.
-	ChangedQuotas []string `json:"changed_quotas,omitempty"`
+	// Users is empty if the leader, or the member that forwards its report, runs release 0.7 or earlier.
+	Users UserOrigin `json:"users,omitempty"`
 	// Details is nil if the leader, or the member that forwards its report, runs an earlier release.
 	Details *preview.Details `json:"details,omitempty"`
 }
@@ -60,50 +53,22 @@ const maxCountedPaths = 1000
 // visitsPerLock is the number of nodes visited per read lock on the live tree. Writes wait while the lock is held.
 const visitsPerLock = 256
 
-// compare returns the differences between the live tree and a backup, except for the kept subtrees. Writes continue during the comparison.
-func compare(live *tree.Shared, backup *tree.Tree, kept ...string) Changes {
-	c := comparison{live: live, backup: backup, kept: kept, by: map[string]*Counts{}, parts: 2}
+// compare returns the differences between the live tree and a backup. Writes continue during the comparison.
+func compare(live *tree.Shared, backup *tree.Tree, origin UserOrigin) Changes {
+	c := comparison{live: live, backup: backup, by: map[string]*Counts{}, parts: 2}
+	if origin == UsersKept {
+		c.kept = keptSubtrees
+	}
 	sessions := 0
 	live.Read(func(t *tree.Tree) { sessions = t.SessionCount() })
 	root, _ := backup.LookupString(messages.RootPath)
 	c.walk(messages.RootPath, root)
 	c.flush()
-	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Details: &c.details}
-	if then := protection.StoredUsers(backup); then != nil {
-		var now []byte
-		live.Read(func(t *tree.Tree) { now = bytes.Clone(protection.StoredUsers(t)) })
-		out.UsersDiffer, out.DroppedUsers = !bytes.Equal(now, then), droppedUsers(now, then)
-	}
-	live.Read(func(t *tree.Tree) { out.OpensRoot = protection.OpenRoot(backup) && !protection.OpenRoot(t) })
-	live.Read(func(t *tree.Tree) { out.ChangedQuotas = changedQuotas(t, backup) })
+	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Users: origin, Details: &c.details}
 	for _, s := range out.Subtrees {
 		out.add(s.Counts)
 	}
 	return out
-}
-
-func changedQuotas(live, backup *tree.Tree) (paths []string) {
-	for _, q := range append(live.Quotas(), backup.Quotas()...) {
-		now, _ := live.Quota(q.Root)
-		then, _ := backup.Quota(q.Root)
-		differs := now.Root != then.Root || now.CountHard != then.CountHard || now.BytesHard != then.BytesHard
-		if differs && max(q.CountHard, q.BytesHard) >= 0 && len(paths) < maxSubtrees && !slices.Contains(paths, q.Root) {
-			paths = append(paths, q.Root)
-		}
-	}
-	return paths
-}
-
-// droppedUsers returns the names that only the first of two encoded tables has. An invalid table has no users.
-func droppedUsers(now, then []byte) (names []string) {
-	current, _ := users.Parse(now)
-	restored, _ := users.Parse(then)
-	for _, u := range current.All() {
-		if _, kept := restored.Find(u.Name); !kept {
-			names = append(names, u.Name)
-		}
-	}
-	return names
 }
 
 // comparison runs while the server holds two trees, so it keeps little more than the names of the nodes that only the live tree has.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/internal/protection"
 )
 
 // treeOf returns a tree in which each node's data is its own path. A path prefixed with ~ is ephemeral.
@@ -33,7 +32,7 @@ func TestChanges(t *testing.T) {
 	if err := backup.Apply(&messages.TxnHeader{Zxid: backup.LastZxid() + 1}, set, &tree.Result{}); err != nil {
 		t.Fatal(err)
 	}
-	got := compare(tree.NewShared(live), backup)
+	got := compare(tree.NewShared(live), backup, UsersKept)
 	want := []Subtree{
 		{"/new/a", Counts{Added: 3}}, {"/gone/a", Counts{Deleted: 2}}, {"/app/changed", Counts{Changed: 1}}, {"/app/mine", Counts{Deleted: 1}},
 		{"/gone", Counts{Deleted: 1}}, {"/new", Counts{Added: 1}},
@@ -50,28 +49,9 @@ func TestManyChanges(t *testing.T) {
 		for i := range 3000 {
 			paths = append(paths, fmt.Sprintf(form, i))
 		}
-		got := compare(tree.NewShared(tree.New()), treeOf(t, paths...))
+		got := compare(tree.NewShared(tree.New()), treeOf(t, paths...), UsersKept)
 		if got.Added != 3002 || len(got.Subtrees) > maxSubtrees {
 			t.Errorf("%s: %d added, %d subtrees", name, got.Added, len(got.Subtrees))
-		}
-	}
-}
-
-func TestChangesReportOtherUsers(t *testing.T) {
-	with := func(table string) *tree.Tree {
-		tr, acl := treeOf(t), []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}
-		for _, path := range []string{messages.UsersPath, messages.UsersTablePath} {
-			b := &messages.CreateTxn{Path: path, Data: []byte(table), ACL: acl}
-			if err := tr.Apply(&messages.TxnHeader{Zxid: tr.LastZxid() + 1}, b, &tree.Result{}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return tr
-	}
-	for backup, want := range map[*tree.Tree]bool{with("ann"): false, with("bob"): true, treeOf(t): false} {
-		got := compare(tree.NewShared(with("ann")), backup)
-		if got.UsersDiffer != want || got.Deleted != 0 || got.Details.MetadataOnly != 0 {
-			t.Errorf("the backup has the users %q, and the changes are %+v", protection.StoredUsers(backup), got)
 		}
 	}
 }

@@ -6,6 +6,7 @@
 //
 //   - Nothing changes until the whole backup has been verified, the members that respond have room for it, and
 //     the current state has been saved.
+//   - The current users and protections are kept, unless the caller asks otherwise or the restore is a rebuild.
 //   - No counter that a client has seen decreases, and success is reported only after a new session has been served.
 //   - The caller learns whether the ensemble has the old or the restored state or, if that is not yet known, how to find out.
 package restore

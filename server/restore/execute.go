@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"path"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors"
@@ -18,7 +17,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup"
-	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/restore/preview"
 )
@@ -34,10 +32,6 @@ type done struct {
 // dedupWindow is the period in which identical restore requests to different servers count as one restore. Scripts often send the same
 // request to each server.
 const dedupWindow = 10 * time.Minute
-
-// unknownEpochs is added to a backup's epoch if it comes from another ensemble, or if this one was bootstrapped from it. The ensemble that
-// made the backup may have kept running, and is assumed to have held at most this many elections since.
-const unknownEpochs = 10_000
 
 // spareBytes is the disk space that must remain free after everything that a restore writes.
 const spareBytes = 64 << 20
@@ -106,24 +100,15 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	if view == nil {
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
 	}
-	if info.Ensemble != 0 && info.Ensemble != s.o.Store.EnsembleID() { // as in a rebuild; clients may have seen later writes there
+	foreign := q.AtMs == 0 && q.AtZxid == 0 && (info.Ensemble == 0 || info.Ensemble != s.o.Store.EnsembleID())
+	if foreign { // clients may have seen later writes in the backup's ensemble
 		restored.Fork(info.Zxid)
 	}
-	var kept []string
-	if q.KeepUsers {
-		kept = []string{messages.UsersPath, messages.LimitsPath}
+	choice, err := s.chooseUsers(restored, view.Tree, q.KeepUsers, foreign)
+	if err != nil {
+		return nil, problem(http.StatusConflict, unchanged(err))
 	}
-	tables := ""
-	view.Tree.Read(func(t *tree.Tree) {
-		if lost := droppedUsers(protection.StoredUsers(restored), protection.StoredUsers(t)); q.KeepUsers && len(lost) > 0 {
-			warnings = append(warnings, "with --keep-users, the logins of these users of the backup are not restored: "+strings.Join(lost, ", ")+
-				". If you are rebuilding a lost ensemble and know an admin's password from that time, restore without --keep-users")
-		}
-		for _, path := range kept {
-			restored.Adopt(t, path)
-		}
-		tables = tablesOf(t)
-	})
+	warnings = append(warnings, choice.warnings...)
 	zxid := s.restoreZxid(view, restored)
 	first := &Report{Phase: PhaseCompare, Warnings: optional(warnings), Backup: &Backup{
 		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
@@ -136,7 +121,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	}
 	emit(first)
 	compared := make(chan Changes, 1) // runs concurrently with the save, which takes about as long
-	go func() { compared <- compare(view.Tree, restored, kept...) }()
+	go func() { compared <- compare(view.Tree, restored, choice.origin) }()
 	if q.DryRun {
 		changes := <-compared
 		emit(&Report{Changes: &changes})
@@ -153,10 +138,9 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 		return nil, unchanged(fmt.Errorf("failed to save the current data first: %w", err))
 	}
 	emit(&Report{Phase: PhasePrepare, Saved: saved})
-	keepsTables := func(t *tree.Tree) bool { return !q.KeepUsers || tablesOf(t) == tables }
 	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
 	s.started.Add(1)
-	was, err := s.replace(view, restored, zxid, outcome, p, keepsTables)
+	was, err := s.replace(view, restored, zxid, outcome, p, choice)
 	if err != nil {
 		return nil, err
 	}
@@ -219,23 +203,12 @@ func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.In
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
-// tablesOf returns the stored users, their subtrees and the limits in a form that can be compared.
-func tablesOf(t *tree.Tree) string {
-	text := append([]byte(nil), protection.StoredUsers(t)...)
-	for _, path := range []string{messages.LimitsTablePath, messages.SubtreesPath} {
-		if table, ok := t.LookupString(path); ok {
-			text = append(text, table.Data()...)
-		}
-	}
-	return string(text)
-}
-
 // restoreZxid returns the zxid for the restore of a backup's tree.
 func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Zxid {
 	newest := restored.LastZxid()
 	view.Tree.Read(func(t *tree.Tree) {
 		if t.ForkedAfter(newest) || restored.ForkedAfter(newest) {
-			newest = messages.MakeZxid(newest.Epoch()+unknownEpochs, 0)
+			newest = persistence.BeyondFork(newest)
 		}
 	})
 	if view.Role == stage.RoleStandalone {
@@ -244,10 +217,9 @@ func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Z
 	return persistence.RestoreZxid(s.o.Epoch(), newest)
 }
 
-// replace replaces the data. Once started, it runs to completion even if the caller has disconnected. keepsTables reports
-// whether the restored tree still has the users and limits that it must keep of a live tree.
+// replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
 func (s *Service) replace(
-	view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress, keepsTables func(*tree.Tree) bool,
+	view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress, choice *userChoice,
 ) (*tree.Tree, error) {
 	outcome.Zxid, outcome.Nodes = zxid.String(), restored.Summary().Nodes-restored.EphemeralCount()
 	with, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
@@ -255,10 +227,8 @@ func (s *Service) replace(
 		return nil, fmt.Errorf("nothing was restored: %w", err)
 	}
 	defer with.Abort()
-	kept := false
-	view.Tree.Read(func(t *tree.Tree) { kept = keepsTables(t) })
-	if !kept {
-		return nil, problem(http.StatusConflict, errors.New("nothing was restored: the users or limits changed during the restore; try again"))
+	if choice.outdated(view.Tree) {
+		return nil, problem(http.StatusConflict, errors.New("nothing was restored: the users, limits or quotas have just changed; try again"))
 	}
 	// Another leader may have told the caller in the meantime that nothing was restored.
 	if now := s.o.View(); now == nil || now.Generation != view.Generation || !p.advance(preparing, replacing) {

@@ -35,7 +35,7 @@ type Report struct {
 	// Clients accompanies Zxid. It lists the members' client addresses, at which the outcome can be queried if the connection is lost.
 	// This list and the next are pointers, so that reports stay comparable.
 	Clients *[]string `json:"clients,omitempty"`
-	// Warnings names the members whose disk space and memory could not be checked, and the users that Request.KeepUsers leaves out.
+	// Warnings names the members whose disk space and memory could not be checked, and surprising effects on users and quotas.
 	Warnings *[]string `json:"warnings,omitempty"`
 	// Heartbeats indicates that a report, which may be otherwise empty, follows every few seconds.
 	Heartbeats bool `json:"heartbeats,omitempty"`

@@ -29,15 +29,15 @@ import (
 
 // Names of the calls between members.
 const (
-	callRestore = "restore"
-	// callSupersede is the same call as callRestore, under a name that earlier releases do not know. A leader of an earlier release must
-	// not perform the restore, because it would move counters backward.
-	callSupersede = "supersede"
-	// callKeepUsers is the same call for Request.KeepUsers, which an earlier release would ignore.
-	callKeepUsers = "restore.keep-users"
-	callRestored  = "restored"
-	callCapacity  = "restore.capacity"
+	// callRestore has a name that earlier releases do not know. Their leaders must not perform a restore, because they would revive old
+	// passwords and open private subtrees.
+	callRestore  = "restore.protected"
+	callRestored = "restored"
+	callCapacity = "restore.capacity"
 )
+
+// earlierRestoreCalls are the names under which members of earlier releases make callRestore.
+var earlierRestoreCalls = []string{"restore", "supersede", "restore.keep-users"}
 
 // Options connect a Service to its server.
 type Options struct {
@@ -89,8 +89,9 @@ func (s *Service) Busy() bool { return s.current.Load() != nil || len(s.turn) > 
 func New(o Options) *Service {
 	s := &Service{o: o, turn: make(chan struct{}, 1)}
 	o.Members.Handle(callRestore, s.serveRestore)
-	o.Members.Handle(callSupersede, s.serveRestore)
-	o.Members.Handle(callKeepUsers, s.serveRestore)
+	for _, name := range earlierRestoreCalls {
+		o.Members.Handle(name, s.serveRestore)
+	}
 	jsoncall.Handle(o.Members, callRestored, s.serveRestored)
 	o.Members.Handle(callCapacity, s.serveCapacity)
 	return s
@@ -102,8 +103,8 @@ type Request struct {
 	Bytes  int64 `json:"bytes,omitempty"` // size of the file; 0 if unknown
 	// Once is for scripts that send the same restore to each server in turn. The restore is performed only once for all of them.
 	Once bool `json:"once,omitempty"`
-	// KeepUsers keeps the current stored users and limits on clients, instead of restoring those in the backup.
-	KeepUsers bool `json:"keep_users,omitempty"`
+	// KeepUsers keeps the current users and protections, instead of restoring those in the backup. nil means true, except in a rebuild.
+	KeepUsers *bool `json:"keep_users,omitempty"`
 	// AtMs or AtZxid selects a point in history instead of a file, by Unix milliseconds or by its last transaction.
 	AtMs   int64         `json:"at_ms,omitempty"`
 	AtZxid messages.Zxid `json:"at_zxid,omitempty"`
@@ -116,13 +117,7 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onRepo
 	if !ok {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
-	call := callSupersede
-	if r.KeepUsers {
-		call = callKeepUsers
-	} else if r.DryRun {
-		call = callRestore
-	}
-	answer, err := s.o.Members.Call(ctx, leader, call, r, file)
+	answer, err := s.o.Members.Call(ctx, leader, callRestore, r, file)
 	if err != nil {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", err))
 	}

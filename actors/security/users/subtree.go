@@ -82,6 +82,13 @@ func (s Subtree) Opens(acl []messages.ACL) bool {
 	return len(acl) == 0 || slices.ContainsFunc(acl, s.isDefault)
 }
 
+// Overrules reports whether a restore must not give a node in this subtree the ACL that it has in a backup: the ACL opens the node, or it
+// predates the subtree's owner or seal. past is the backup's record for the node's path. A restore keeps the node's current ACL instead.
+func (s Subtree) Overrules(past Subtree, acl []messages.ACL) bool {
+	predates := past.User != s.User || past.Unfinished || (s.Sealed && !past.Sealed)
+	return s.User != "" && (predates || s.Opens(acl))
+}
+
 // NodeACL returns the ACL of a new node at path. In a subtree, the permissions that requested opens to every client go to the owner, and to
 // the identities that have them in the parent's ACL. A node thus inherits its parent's sharing, but not its restrictions.
 func (s Subtrees) NodeACL(path string, requested, parent []messages.ACL) []messages.ACL {

@@ -29,5 +29,5 @@ func StoreOpenACL(t *testing.T, path string, troupe func(args ...string)) {
 	if _, err := backup.SaveTree(disk.OSFS{}, edited, nodes, 1, info); err != nil {
 		t.Fatal(err)
 	}
-	troupe("backup", "restore", "--yes", edited)
+	troupe("backup", "restore", "--yes", "--keep-users=false", edited)
 }

@@ -306,6 +306,7 @@ func (o *owner) rebuild(share string) {
 		return err
 	})
 	o.kill(o.listed...)
+	o.shell("troupe init --update-password --out prod")
 	for _, m := range o.machines(o.listed) {
 		o.loseDisk(m)
 		m.Deploy()
@@ -316,7 +317,6 @@ func (o *owner) rebuild(share string) {
 
 	o.optional = []string{loginMissing} // The empty ensemble does not know the application's user.
 	o.start(o.listed...)
-	o.shell("cp first.password prod/admin/password")
 	r := o.expect(status.Degraded, notRestored)
 	if err := o.app.session(o.t.Context(), o.e.Leader(), o.app.verify); !errors.Is(err, client.ErrClosedByServer) {
 		o.t.Fatalf("the empty ensemble does not make the application retry: %v", err)
@@ -328,7 +328,7 @@ func (o *owner) rebuild(share string) {
 	o.shell(command + " --dry-run")
 	o.expect(status.Degraded, notRestored)
 	o.shell(command + " --yes")
-	o.shell("cp second.password prod/admin/password")
+	o.shell(`! TROUPE_SASL_PASSWORD="$(cat first.password)" troupe user list`)
 	o.expectServing(status.OK)
 	o.awaitBackup()
 }

@@ -58,6 +58,7 @@ type initCommand struct {
 	remove       bool
 	finish       bool
 	force        bool
+	password     bool
 	replace      []string
 }
 
@@ -84,13 +85,14 @@ func NewInit(alerts string) *cobra.Command {
 	set.StringSliceVar(&i.replace, "replace", nil, "like --add, and --remove for this `host`")
 	set.BoolVar(&i.finish, "finish-migration", false, "end --follow-zookeeper in the files of the ensemble in --out; takes no HOST")
 	set.BoolVar(&i.force, "force", false, "change hosts despite an unrevoked certificate, or differing secrets")
+	set.BoolVar(&i.password, "update-password", false, "make the hosts' files in --out start an empty ensemble with admin/password")
 	addDays(set, &i.days)
 	_ = c.MarkFlagDirname("out") // fails only for an unknown flag
 	return c
 }
 
 func (i *initCommand) checkArgs(cmd *cobra.Command, args []string) error {
-	if i.finish {
+	if i.finish || i.password {
 		return cobra.ExactArgs(0)(cmd, args)
 	}
 	if i.settings.EncryptBackups {
@@ -117,6 +119,8 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
 	defer release()
 	switch {
+	case i.password:
+		return i.updatePassword(cmd)
 	case i.finish:
 		return i.finishMigration(cmd)
 	case len(hosts) == 0:
@@ -143,6 +147,8 @@ func (i *initCommand) check(extend bool, hosts int) error {
 	switch {
 	case i.out == "":
 		return errors.New("--out is required: the directory to write to")
+	case i.password && (i.finish || extend || len(changed) > 0 || i.days != defaultDays):
+		return errors.New("--update-password accepts only --out")
 	case i.finish && (extend || len(changed) > 0 || i.days != defaultDays):
 		return errors.New("--finish-migration accepts only --out, --plaintext-clients, --anonymous-clients and --cert-logins")
 	case s.EncryptBackups && (extend || (hosts == 0 && (len(changed) > 1 || i.days != defaultDays))):

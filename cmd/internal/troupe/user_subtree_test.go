@@ -153,7 +153,7 @@ func TestRestoreReportsQuotas(t *testing.T) {
 	if !strings.Contains(a.Leader().HTTP(http.MethodGet, "/metrics", "").Body, "troupe_quota_exceeded_total 1") {
 		t.Error("the rejection is not counted")
 	}
-	a.succeeds("backup restore --dry-run "+file, "changes or removes the quota of /red;")
+	a.succeeds("backup restore --dry-run "+file, "the restored /red has 2 nodes and a limit of 1")
 	a.succeeds("backup restore --dry-run --path /red "+file, "exceeds the quota of /red;")
 	a.fails("backup restore --yes --path /red "+file, "pass --force")
 }

@@ -102,15 +102,12 @@ func TestSaveWithoutQuorum(t *testing.T) {
 	}
 }
 
-// TestRestoreWarnsOfAnOpenRoot restores a backup with stored users and an open root, into a running server and into a new one.
-func TestRestoreWarnsOfAnOpenRoot(t *testing.T) {
+// TestStartFromABackupWarnsOfAnOpenRoot starts a server from a backup with stored users and an open root.
+func TestStartFromABackupWarnsOfAnOpenRoot(t *testing.T) {
 	t.Parallel()
 	initial, file := filepath.Join(t.TempDir(), "initial"), filepath.Join(t.TempDir(), "b")
 	if err := os.WriteFile(initial, must[[]byte](t)(users.Initial("admin", "first")), 0o600); err != nil {
 		t.Fatal(err)
-	}
-	run := func(m *servertest.Member, args ...string) string {
-		return succeed(t, append(args, file, "--admin", m.AdminAddress(), "--auth", "digest:admin:first")...)
 	}
 	open := servertest.Standalone(t, "users.initialFile="+initial)
 	c := open.Connect()
@@ -118,21 +115,10 @@ func TestRestoreWarnsOfAnOpenRoot(t *testing.T) {
 		_, err := c.Exists(t.Context(), messages.UsersTablePath)
 		return errors.Is(err, messages.ErrNoAuth)
 	})
-	run(open, "save")
+	succeed(t, "save", file, "--admin", open.AdminAddress(), "--auth", "digest:admin:first")
 
 	keys := []string{"users.initialFile=" + initial, "sasl.rootUsers=admin"}
-	closed := servertest.Standalone(t, keys...)
-	closed.Connect().Close() // a session's transaction follows those that close the root
 	const warning = "lets every client change /"
-	if out := run(open, "restore", "--dry-run"); strings.Contains(out, warning) {
-		t.Errorf("a warning although / is open already: %s", out)
-	}
-	for _, flag := range []string{"--dry-run", "--yes"} {
-		if out := run(closed, "restore", flag); !strings.Contains(out, warning) {
-			t.Errorf("no warning with %s: %s", flag, out)
-		}
-	}
-
 	rebuilt := servertest.Start(t, servertest.Options{
 		OnDisk: true, Keys: servertest.Keys(keys...), Change: func(_ *servertest.Member, o *server.Options) { o.Restore = file },
 	}).Members[0]

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,11 +15,9 @@ import (
 )
 
 // checkOrigin requires --force if the backup file is possibly incomplete, or is not known to come from the target ensemble. A new
-// ensemble accepts the backups of others, because that is how a lost ensemble is rebuilt.
+// ensemble accepts the backups of others, because that is how a lost ensemble is rebuilt. A full restore through a member of an earlier
+// release requires --force too.
 func (r *restoreRun) checkOrigin(ctx context.Context) error {
-	if r.file == "" {
-		return nil
-	}
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
@@ -28,7 +27,16 @@ func (r *restoreRun) checkOrigin(ctx context.Context) error {
 	if err != nil && (!errors.As(err, &refused) || refused.Status != http.StatusBadRequest) { // earlier releases respond with 400
 		return err
 	}
-	return r.requireForce(originRisks(shellQuote(r.file), r.info, target))
+	var risks []string
+	if r.file != "" {
+		risks = originRisks(shellQuote(r.file), r.info, target)
+	}
+	if target.New == nil && r.flags.path == "" {
+		risks = append(risks, r.port.String()+" runs release 0.7 or earlier, which does not keep the quotas, the private subtrees or the ACL "+
+			"of /: use an upgraded member")
+		r.flags.keepUsers = cmp.Or(r.flags.keepUsers, new(true)) // its default would revive old passwords
+	}
+	return r.requireForce(risks)
 }
 
 // originRisks returns the reasons not to restore the backup with the given name.
@@ -43,7 +51,7 @@ func originRisks(name string, info backup.Info, target admin.RestoreTarget) (ris
 	case id != target.Ensemble:
 		foreign = fmt.Sprintf("is a backup of another ensemble: it comes from %s, and the target ensemble is %s", id, target.Ensemble)
 	}
-	if foreign != "" && target.New == nil {
+	if foreign != "" && !target.Serving {
 		foreign += "; this may be a rebuild, but the server cannot tell, because it is not serving or runs an earlier release"
 	}
 	if foreign != "" {

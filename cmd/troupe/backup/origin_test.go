@@ -12,8 +12,8 @@ import (
 
 func TestOriginRisks(t *testing.T) {
 	const id = "000000000000000a"
-	used := admin.RestoreTarget{Ensemble: id, New: new(false)}
-	fresh := admin.RestoreTarget{Ensemble: id, New: new(true)}
+	used := admin.RestoreTarget{Ensemble: id, New: new(false), Serving: true}
+	fresh := admin.RestoreTarget{Ensemble: id, New: new(true), Serving: true}
 	for _, c := range []struct {
 		info   backup.Info
 		target admin.RestoreTarget

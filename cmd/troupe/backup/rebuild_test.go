@@ -84,15 +84,12 @@ func TestRestoreKeepsUsersAndLimits(t *testing.T) {
 		return data
 	}
 	want, restore := tables(), []string{"restore", file, "--admin", now.AdminAddress(), "--auth", "digest:admin:new"}
-	if out := succeed(t, append(restore, "--dry-run")...); !strings.Contains(out, "--keep-users") {
-		t.Errorf("the preview does not offer to keep the users: %s", out)
+	if out := succeed(t, append(restore, "--dry-run")...); !strings.Contains(out, "this is a rebuild") {
+		t.Errorf("the preview does not name the rebuild: %s", out)
 	}
 	out := succeed(t, append(restore, "--keep-users", "--yes")...)
-	if strings.Contains(out, "users:") || tables() != want {
+	if !strings.Contains(out, "are kept") || strings.Contains(out, "--keep-users=false") || tables() != want {
 		t.Errorf("the tables are %s, want %s; the output is %s", tables(), want, out)
-	}
-	if _, undo, _ := strings.Cut(out, "to undo the restore"); !strings.Contains(undo, " --keep-users") {
-		t.Errorf("the undo command does not keep the users: %s", out)
 	}
 	const warning = "users of the backup are not restored: admin"
 	if r := cmdtest.Run(t, New(), append(restore, "--keep-users", "--dry-run")...); strings.Contains(r.Stderr, warning) {
@@ -166,7 +163,7 @@ func TestInterruptedPreviewRestoresNothing(t *testing.T) {
 	received := make(chan struct{})
 	hung := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
-			_, _ = io.WriteString(w, "{}")
+			_, _ = io.WriteString(w, `{"new":false}`)
 			return
 		}
 		close(received)
@@ -217,11 +214,29 @@ func TestLoginsDuringARebuild(t *testing.T) {
 	login("ann", "secret", client.ErrClosedByServer)
 	login("bob", "wrong", client.ErrAuthFailed)
 	out := succeed(t, "restore", file, "--yes", "--admin", m.AdminAddress(), "--auth", "digest:bob:secret")
-	if !strings.Contains(out, "removes the users that the backup lacks: bob") {
+	if !strings.Contains(out, "this is a rebuild") {
 		t.Error(out)
 	}
 	login("ann", "secret", nil)
-	login("bob", "secret", client.ErrAuthFailed)
+	login("bob", "secret", nil)
+}
+
+func TestRestoreThroughAnEarlierReleaseNeedsForce(t *testing.T) {
+	t.Parallel()
+	queries := make(chan string, 1)
+	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			queries <- r.URL.RawQuery
+		}
+		_, _ = io.WriteString(w, `{"ensemble":"000000000000000a","outcome":{}}`)
+	}))
+	defer old.Close()
+	restore := []string{"restore", "--at", "1h", "--yes", "--admin", old.Listener.Addr().String()}
+	fail(t, "use an upgraded member", restore...)
+	succeed(t, append(restore, "--force")...)
+	if query := <-queries; !strings.Contains(query, "keep_users=true") {
+		t.Errorf("the query is %s", query)
+	}
 }
 
 func TestRebuildWithADirectoryPerMember(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -40,8 +41,8 @@ backup.dir, with its own keys.
 DIRECTORY is a backup directory or s3://BUCKET/PREFIX, possibly of another ensemble. The command rebuilds the newest state from the backups
 and archived logs there, or the state that --at selects.
 
---keep-users keeps the current users, passwords, roles and limits on clients. Use it to undo a mistake in the data. Omit it to rebuild an
-ensemble that has lost its disks, because the new ensemble has only its first admin.
+The current users, limits, quotas, private subtrees and ACL of / are kept. They come from the backup with --keep-users=false, and in a
+rebuild: the backup is another ensemble's, and this one has at most its unchanged first admin.
 
 --at restores the state at a point in time instead of a file, using the leader's own logs and snapshots and the backups in backup.dir.
 --path restores only one subtree, node by node, and keeps sessions and their ephemeral nodes. If it is interrupted, repeat it.
@@ -53,7 +54,7 @@ type restoreFlags struct {
 	dryRun    bool
 	diff      bool
 	force     bool
-	keepUsers bool
+	keepUsers *bool // nil lets the leader decide
 	at        string
 	path      string
 	from      messages.EnsembleID
@@ -61,6 +62,7 @@ type restoreFlags struct {
 
 func newRestore() *cobra.Command {
 	f := restoreFlags{}
+	var keepUsers bool
 	c := &cobra.Command{
 		Use:   "restore [FILE|DIRECTORY]",
 		Short: "Replace the data of a running ensemble with a backup",
@@ -68,7 +70,7 @@ func newRestore() *cobra.Command {
 		Example: `  troupe backup restore before-upgrade.backup --dry-run --server zk1:2181
   troupe backup restore before-upgrade.backup --server zk1:2181,zk2:2181
   troupe backup restore s3://backups/troupe --at 03:12 --server zk1:2181
-  troupe backup restore --at 03:12 --keep-users --server zk1:2181
+  troupe backup restore --at 03:12 --server zk1:2181
   troupe backup restore --at 03:12 --path /app --server zk1:2181`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -76,6 +78,12 @@ func newRestore() *cobra.Command {
 			defer stop()
 			if f.diff && !f.dryRun {
 				return operate.UsageError{Err: errors.New("--diff requires --dry-run")}
+			}
+			if cmd.Flags().Changed("keep-users") {
+				f.keepUsers = &keepUsers
+			}
+			if !keepUsers && f.path != "" {
+				return operate.UsageError{Err: errors.New("--keep-users=false requires a full restore: --path always keeps the users")}
 			}
 			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}, close: func() {}}
 			err := r.execute(ctx, args)
@@ -92,7 +100,7 @@ func newRestore() *cobra.Command {
 	c.Flags().BoolVar(&f.diff, "diff", false, "with --dry-run, also show the nodes, values and ACLs that differ")
 	c.Flags().BoolVar(&f.force, "force", false, "accept a possibly incomplete backup or another ensemble's, and a --path that exceeds a "+
 		"quota or admits other users")
-	c.Flags().BoolVar(&f.keepUsers, "keep-users", false, "keep the current users and limits on clients instead of restoring them")
+	c.Flags().BoolVar(&keepUsers, "keep-users", true, "keep the current users and protections; false in a rebuild")
 	c.Flags().StringVar(&f.at, "at", "", "restore the state at a point in time: 03:12, \"2026-01-31 03:12\", 2h (ago), or a zxid such as "+
 		"0x100000005")
 	c.Flags().StringVar(&f.path, "path", "", "restore only the subtree at this path")
@@ -175,12 +183,10 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 	return r.flags.Print(r.cmd, result, func(w io.Writer) {
 		if r.flags.Yes {
 			writePlan(w, result)
-		} else {
-			warnOfProtections(w, result.Changes)
 		}
 		undoFlags := operate.Target(r.cmd)
-		if r.flags.keepUsers {
-			undoFlags = " --keep-users" + undoFlags
+		if c := result.Changes; c != nil && (c.Users == restore.UsersRestored || c.Users == restore.UsersRebuilt) {
+			undoFlags = " --keep-users=false" + undoFlags
 		}
 		writeOutcome(w, result.Outcome, undoFlags)
 	})
@@ -193,8 +199,8 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	if dryRun {
 		query.Set("dry_run", "true")
 	}
-	if r.flags.keepUsers {
-		query.Set("keep_users", "true")
+	if keep := r.flags.keepUsers; keep != nil {
+		query.Set("keep_users", strconv.FormatBool(*keep))
 	}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
 	defer p.Done()

@@ -137,8 +137,8 @@ func (r *restoreRun) unknownOutcome(cause error) error {
 	if r.file != "" {
 		what = shellQuote(r.file)
 	}
-	if r.flags.keepUsers {
-		what += " --keep-users"
+	if keep := r.flags.keepUsers; keep != nil && !*keep {
+		what += " --keep-users=false"
 	}
 	if r.rebuilt {
 		what += " --at " + r.info.Zxid.String()

@@ -26,20 +26,15 @@ func writePlan(w io.Writer, plan *restore.Report) {
 	if c == nil {
 		return
 	}
+	if text, ok := userOrigins[c.Users]; ok {
+		fmt.Fprintln(w, text)
+	}
 	if len(c.Subtrees) == 0 {
 		fmt.Fprintf(w, "nothing to add, change or delete: the data already matches; %s would expire\n", messages.Plural(c.Sessions, "session"))
 		return
 	}
 	fmt.Fprintf(w, "nodes: %d added, %d changed, %d deleted; sessions that expire: %d\n", c.Added, c.Changed, c.Deleted, c.Sessions)
 	writeMetadataOnly(w, int64(c.Changed), c.Details)
-	if c.UsersDiffer {
-		fmt.Fprintln(w, "users: the backup's users, passwords and roles replace the current ones, including your own login. Make sure that you\n"+
-			"know an admin's password from that time. Unless you are rebuilding a lost ensemble, add --keep-users to keep the current ones")
-	}
-	if len(c.DroppedUsers) > 0 {
-		fmt.Fprintln(w, "warning: the restore removes the users that the backup lacks:", messages.Printable(strings.Join(c.DroppedUsers, ", ")))
-	}
-	warnOfProtections(w, c)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "  added\tchanged\tdeleted\t")
 	for _, s := range c.Subtrees {
@@ -48,16 +43,13 @@ func writePlan(w io.Writer, plan *restore.Report) {
 	_ = t.Flush()
 }
 
-// warnOfProtections prints a warning if a restore opens / or changes quotas. The argument c may be nil.
-func warnOfProtections(w io.Writer, c *restore.Changes) {
-	if c != nil && len(c.ChangedQuotas) > 0 {
-		fmt.Fprintf(w, "warning: the restore changes or removes the quota of %s; check it afterward with `troupe cli listquota`\n",
-			messages.Printable(strings.Join(c.ChangedQuotas, ", ")))
-	}
-	if c != nil && c.OpensRoot {
-		fmt.Fprintln(w, "warning: the backup's ACL of / lets every client change /, unlike the ACL that it replaces.\n"+
-			"After the restore, close /, /zookeeper and /zookeeper/quota with `troupe cli setAcl`")
-	}
+// userOrigins has the line of a plan for each origin of the users.
+var userOrigins = map[restore.UserOrigin]string{
+	restore.UsersKept: "users: the current users, passwords, roles, limits, quotas, private subtrees and ACL of / are kept",
+	restore.UsersRestored: "users: the backup's users, passwords, roles, limits, quotas, private subtrees and ACL of / replace the current\n" +
+		"ones. Make sure that you know an admin's password from that time",
+	restore.UsersRebuilt: "users: this is a rebuild, so the users, passwords, roles, limits, quotas, private subtrees and ACL of /\n" +
+		"come from the backup. A first admin of this ensemble is kept",
 }
 
 // writeMetadataOnly prints how many of the changed nodes have the same content after the restore, if any have.

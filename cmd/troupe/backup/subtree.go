@@ -94,7 +94,7 @@ func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
 		messages.Printable(s.Path), operate.Count(s.Added, "node"), verb, s.Changed, s.Deleted)
 	writeMetadataOnly(w, s.Changed, s.Details)
 	if s.Kept > 0 {
-		fmt.Fprintf(w, "Ephemeral nodes and their ancestors are kept although they are not in the backup: %d.\n", s.Kept)
+		fmt.Fprintf(w, "Ephemeral nodes, roots of users' subtrees and their ancestors are kept although the backup lacks them: %d.\n", s.Kept)
 	}
 	for _, part := range s.Subtrees {
 		if part.Added+part.Changed+part.Deleted > 0 {

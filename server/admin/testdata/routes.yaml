@@ -172,7 +172,7 @@
           at_zxid: without a body, restore the state at this zxid
           at_ms: without a body, restore the state at this time (Unix milliseconds, or with a zone)
           dry_run: only report what would change
-        keep_users: keep the current users and limits on clients
+        keep_users: keep the current users and protections; true, except in a rebuild
         progress: stream the leader's reports as JSON lines
     POST /restore/subtree:
       help: Restores one subtree from the backup in the request body, and streams its progress as JSON lines. Sessions are kept.

@@ -1,2 +1,2 @@
-// Package protection reads the security state that is part of a tree, and that a restore therefore replaces.
+// Package protection reads the security state that is part of a tree.
 package protection
