@@ -311,13 +311,21 @@ func TestCertificateAuthorities(t *testing.T) {
 	}
 }
 
-func TestWebPageIsNotAnEmptyBucket(t *testing.T) {
-	buckettest.Start(t).Intercept(func(w http.ResponseWriter, _ *http.Request) bool {
-		_, _ = io.WriteString(w, "<html><body>Log in</body></html>")
-		return true
-	})
-	_, err := mounted(t).ReadDir(dir)
-	wantError(t, err, "AWS_ENDPOINT_URL")
+func TestOnlyAListingShowsAnEmptyBucket(t *testing.T) {
+	store := buckettest.Start(t)
+	for response, valid := range map[string]bool{
+		"": false, "OK": false, `{"status":"ok"}`: false, "<html><body>Log in</body></html>": false,
+		"<ListAllMyBucketsResult><Buckets/></ListAllMyBucketsResult>": false, "<Error><Name>bucket</Name></Error>": false,
+		"<ListBucketResult/>": true, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<ListBucketResult xmlns=\"s3\"></ListBucketResult>": true,
+	} {
+		store.Intercept(func(w http.ResponseWriter, _ *http.Request) bool {
+			_, _ = io.WriteString(w, response)
+			return true
+		})
+		if _, err := mounted(t).ReadDir(dir); valid != (err == nil) || (!valid && !strings.Contains(err.Error(), "AWS_ENDPOINT_URL")) {
+			t.Errorf("%q: %v", response, err)
+		}
+	}
 }
 
 func TestRoleWithoutRegion(t *testing.T) {

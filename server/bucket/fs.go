@@ -13,10 +13,8 @@ import (
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup/encryption"
@@ -207,11 +205,8 @@ func (m *mount) list(dir key) (map[string]entry, error) {
 	for more := true; more; {
 		var page *s3.ListObjectsV2Output
 		err := m.do("list", dir, func(c *s3.Client, o option) (err error) {
-			if page, err = c.ListObjectsV2(m.ctx, in, o); err != nil {
+			if page, err = c.ListObjectsV2(m.ctx, in, o, requireListing); err != nil {
 				return err
-			}
-			if isWebPage(page) {
-				return errors.New("the response is not a listing: check that AWS_ENDPOINT_URL is the address of the store's S3 API")
 			}
 			next := aws.ToString(page.NextContinuationToken)
 			if more = aws.ToBool(page.IsTruncated); more && (next == "" || next == aws.ToString(in.ContinuationToken)) {
@@ -235,15 +230,9 @@ func (m *mount) list(dir key) (map[string]entry, error) {
 
 // missing reports whether a listing proves that an object does not exist. Some stores and policies answer a read of it with status 403.
 func (m *mount) missing(c *s3.Client, k key, o option) bool {
-	page, err := c.ListObjectsV2(m.ctx, &s3.ListObjectsV2Input{Bucket: &k.bucket, Prefix: &k.path, Delimiter: new("/")}, o)
-	return err == nil && !isWebPage(page) && !aws.ToBool(page.IsTruncated) &&
+	page, err := c.ListObjectsV2(m.ctx, &s3.ListObjectsV2Input{Bucket: &k.bucket, Prefix: &k.path, Delimiter: new("/")}, o, requireListing)
+	return err == nil && !aws.ToBool(page.IsTruncated) &&
 		!slices.ContainsFunc(page.Contents, func(found types.Object) bool { return aws.ToString(found.Key) == k.path })
-}
-
-// isWebPage reports whether a listing is really an HTML page, which the library parses as a listing without entries.
-func isWebPage(page *s3.ListObjectsV2Output) bool {
-	response, ok := middleware.GetRawResponse(page.ResultMetadata).(*smithyhttp.Response)
-	return ok && page.Name == nil && strings.HasPrefix(response.Header.Get("Content-Type"), "text/html")
 }
 
 func (k key) parent() (dir key, name string) {
