@@ -168,7 +168,7 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 func backupHeaders(h http.Header, stream *backup.Stream) {
 	h["last_zxid"] = []string{stream.Info.Zxid.String()} // not canonicalized, because scripts match ZooKeeper's exact spelling
 	h["snapshot_size"] = []string{strconv.FormatInt(stream.Bytes, 10)}
-	h.Set("Cache-Control", "no-store")
+	h.Set("Cache-Control", "no-store, no-transform") // a proxy that compresses would drop Content-Length
 	h.Set("X-Content-Type-Options", "nosniff")
 }
 

@@ -48,6 +48,7 @@ func NewHTTP(settings func(host string) *tls.Config, credentials func() []client
 // TLS expects passwords to be encrypted. The client does not follow redirects, so the password reaches only the requested server.
 func (o HTTPOptions) Client() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.DisableCompression = true // a proxy that compresses drops the length of a backup, and delays streams
 	transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)
 		if err != nil {
@@ -71,7 +72,7 @@ func (o HTTPOptions) Client() *http.Client {
 			}
 			return peeruser.Announce(conn), nil
 		},
-		IdleConnTimeout: operatorIdleTimeout, ExpectContinueTimeout: transport.ExpectContinueTimeout,
+		IdleConnTimeout: operatorIdleTimeout, ExpectContinueTimeout: transport.ExpectContinueTimeout, DisableCompression: true,
 	}
 	return &http.Client{
 		Transport:     &authTransport{o, transport, clientPorts},
