@@ -278,7 +278,7 @@ func importable(o StoreOptions) (*DataDir, error) {
 			}
 			return nil, fmt.Errorf("%w: %w", none, err)
 		}
-		return nil, none
+		return nil, fmt.Errorf("%w; if you have only a snapshot file, %s", none, zookeeper.LoneSnapshotRemedy)
 	}
 	return d, nil
 }

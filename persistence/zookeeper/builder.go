@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -23,6 +24,10 @@ type Builder struct {
 	applied bool
 	// newest is the latest transaction whose effects appear in the snapshot. The tree is incomplete until that transaction is applied.
 	newest messages.Zxid
+	// ended is the last transaction before the snapshot was completed. It is 0 for releases before 3.9.
+	ended messages.Zxid
+	// withoutACL lists the nodes whose ACL is not in the snapshot, because it was first used while the snapshot was written.
+	withoutACL []nodeVersion
 	// old353 makes the builder decode owners with the TTL encoding of ZooKeeper 3.5.3.
 	old353 bool
 	// incomparable is true if ZooKeeper's digests cannot match this tree, because TTLs were converted or transactions are missing.
@@ -30,6 +35,12 @@ type Builder struct {
 	releaseHints releaseHints
 	// progress is called periodically with the number of nodes read.
 	progress func(nodes int64)
+}
+
+// nodeVersion is the path of a node and the version of its ACL.
+type nodeVersion struct {
+	path     string
+	aversion int32
 }
 
 // progressNodes is the number of nodes between calls to Builder.progress.
@@ -178,6 +189,7 @@ func (b *Builder) node(s *source, length int) (next int32, err error) {
 	var ok bool
 	if r.ACL, ok = b.acls[key]; !ok {
 		r.ACL = b.loader.MissingACL()
+		b.withoutACL = append(b.withoutACL, nodeVersion{cmp.Or(string(b.path), messages.RootPath), r.Aversion})
 	}
 	if string(b.path) == messages.ConfigPath { // a member rewrites it at startup, and it may reflect a reconfiguration that is not logged yet
 		b.releaseHints.config = true

@@ -25,13 +25,18 @@ func (r *reader) checkEnd() {
 	switch {
 	case len(r.logs) == 0 && r.exported():
 	case len(r.logs) == 0:
-		r.missing("there is no transaction log in %s, so all transactions after the snapshot at %v are missing", logDir, s.SnapshotZxid)
-	case s.Replayed == 0 && r.logs[len(r.logs)-1].zxid <= s.SnapshotZxid && !reached(r.logged, s.SnapshotZxid):
+		r.missing("there is no transaction log in %s, so all transactions after the snapshot at %v are missing", logDir, s.Last)
+	case s.Replayed == 0 && r.logsEndBeforeSnapshot():
 		r.missing("the logs in %s end at %v, before the snapshot at %v, so newer logs are missing", logDir, r.logged, s.SnapshotZxid)
 	case s.Current > s.Last.Epoch()+1:
 		// One epoch without a transaction is normal: the remaining members elect a leader while an ensemble is being stopped.
 		r.missing("the last transaction is %v in epoch %d, but this member has reached epoch %d", s.Last, s.Last.Epoch(), s.Current)
 	}
+}
+
+// logsEndBeforeSnapshot reports whether the logs, of which there must be at least one, end before the start of the snapshot.
+func (r *reader) logsEndBeforeSnapshot() bool {
+	return r.logs[len(r.logs)-1].zxid <= r.state.SnapshotZxid && !reached(r.logged, r.state.SnapshotZxid)
 }
 
 // exported reports whether the snapshot was written by WriteFolder, which writes no log, and has not been used by ZooKeeper since. If

@@ -156,14 +156,17 @@ func (r *reader) withoutSnapshot() error {
 }
 
 // checkSkipped returns an error if skipping a damaged snapshot loses transactions. For an ensemble member this is only reported,
-// because it can get the transactions from the other members.
+// because it can get the transactions from the other members. The same applies without any log, because transactions are then
+// missing anyway.
 func (r *reader) checkSkipped() error {
 	if r.skipErr == nil || reached(r.state.Last, r.skipped.zxid) {
 		return nil
 	}
-	if r.state.Member && r.state.Snapshot != "" {
-		r.notice("the logs end at %v, before the damaged snapshot %s: this member will lag behind until it synchronizes with the other members",
-			r.state.Last, r.skipped.path)
+	if r.state.Snapshot != "" && (r.state.Member || len(r.logs) == 0) {
+		if r.state.Member {
+			r.notice("the logs end at %v, before the damaged snapshot %s: this member will lag behind until it synchronizes with the other "+
+				"members", r.state.Last, r.skipped.path)
+		}
 		r.missing("the transactions after %v are only in the damaged snapshot %s", r.state.Last, r.skipped.path)
 		return nil
 	}

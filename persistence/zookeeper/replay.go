@@ -173,6 +173,11 @@ func target(body messages.TxnBody) string {
 
 // finish completes the tree. The logs contain every transaction that ran during the snapshot, so the last digest must always match.
 func (p *replay) finish() error {
+	if p.isLone() {
+		if err := p.acceptLone(); err != nil {
+			return err
+		}
+	}
 	if !reached(p.last, p.exact) {
 		return fmt.Errorf("%w: it was completed at %v, but the logs end at %v", errShort, p.exact, p.last)
 	}

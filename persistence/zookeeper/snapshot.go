@@ -152,9 +152,11 @@ func trailers(s *source, b *Builder) (exact messages.Zxid, err error) {
 		}
 	}
 	if b.releaseHints.ended {
-		if _, err := t.take(lastZxidSection); err != nil {
+		section, err := t.take(lastZxidSection)
+		if err != nil {
 			return 0, err
 		}
+		b.ended = messages.Zxid(binary.BigEndian.Uint64(section))
 		return exact, t.seal()
 	}
 	return exact, nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/persistence/zookeeper"
 	"github.com/troupekeeper/troupe/server/backup/encryption"
 )
 
@@ -46,7 +47,7 @@ var signatures = []struct {
 	{0, `{"format":"troupe-export/`, Export, "read it with troupe cli import"},
 	{0, encryption.Magic, Encrypted, "pipe it through age -d"},
 	{0, "-----BEGIN AGE ENCRYPTED FILE", "an armored encrypted file", "pipe it through age -d"},
-	{0, "ZKSN", "a ZooKeeper snapshot", "pass its data directory to troupe import"},
+	{0, "ZKSN", "a ZooKeeper snapshot", "pass its data directory to troupe import, or " + zookeeper.LoneSnapshotRemedy},
 	{0, "ZKLG", "a ZooKeeper transaction log", "pass its data directory to troupe import"},
 	{0, gzipMagic, Gzip, "it is compressed twice, so pipe it through zcat"},
 	{0, "\x28\xb5\x2f\xfd", "a zstd file", "pipe it through zstdcat"},
