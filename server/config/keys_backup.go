@@ -12,7 +12,7 @@ var backupGroup = &keyGroup{
 		keyText("backup.every", "24h", func(c *Config) any { return &c.Backup.Every },
 			"Backup schedule: either an interval with the unit m, h or d (for example 6h), or a time of day for a daily backup (for example "+
 				"03:00).").ours(),
-		keyText("backup.keep", "14", func(c *Config) any { return &c.Backup.Keep },
+		keyText("backup.keep", "14d", func(c *Config) any { return &c.Backup.Keep },
 			"Backup retention: either the number of backups to keep, or their maximum age with the unit h or d (for example 30d). With an age, "+
 				"the three newest backups are always kept. Fewer are kept if the data needs their disk space.").ours(),
 		keyText("backup.keyFile", "", func(c *Config) any { return &c.Backup.KeyFile },

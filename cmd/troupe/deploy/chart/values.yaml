@@ -150,8 +150,8 @@ backup:
   enabled: false
   # An interval such as 6h, or a time of day in UTC such as "03:00".
   every: 24h
-  # The number of backups, or their maximum age such as 30d.
-  keep: 14
+  # The maximum age of the backups, or their number.
+  keep: 14d
   encryption:
     # A Secret with the key backup.key, a file of age identities. The members and the commands in their pods encrypt backups with the
     # first identity, and decrypt with all. A change of the Secret's contents needs no restart. Keep a copy outside the cluster.

@@ -14,7 +14,7 @@
 {{- /* These nulls worked with the chart 0.1, and keep the effect that they had there. */ -}}
 {{- $fallbacks := dict "image.pullPolicy" "IfNotPresent" "auth.client.required" false "auth.quorum.enabled" false "tls.client.auth" "need"
   "tls.quorum.auth" "need" "preAllocSize" 0 "maxClientCnxns" 0 "autopurge.snapRetainCount" 3 "autopurge.purgeInterval" 0
-  "backup.every" "24h" "backup.keep" "14" "backup.persistence.size" "20Gi" "containerPorts.tls" 3181 "containerPorts.metrics" 9141
+  "backup.every" "24h" "backup.keep" "14d" "backup.persistence.size" "20Gi" "containerPorts.tls" 3181 "containerPorts.metrics" 9141
   "service.ports.tls" 3181 "networkPolicy" (dict "enabled" false "allowExternal" true "allowExternalEgress" true)
   "networkPolicy.enabled" false "pdb.create" false "updateStrategy.type" "RollingUpdate" -}}
 {{- $maps := `global global.compatibility global.compatibility.openshift auth.internal service.nodePorts service.headless
