@@ -148,8 +148,7 @@ func (v *verifier) filesToVerify(base uint64, pass int) (needed []string) {
 func (v *verifier) openCheck(fsys disk.FS, name string) (fileCheck, error) {
 	s := v.store
 	if path.Dir(name) == s.dir.SnapshotDir {
-		r, err := snapshot.Open(fsys, name, s.dir.DatabaseID)
-		return snapshotCheck{r}, err
+		return snapshot.Open(fsys, name, s.dir.DatabaseID)
 	}
 	segments, _ := txnlog.ListSegments(s.device, s.dir.LogDir) // a failure is no evidence against this file
 	i := slices.IndexFunc(segments, func(seg txnlog.Segment) bool { return seg.Path == name })
@@ -157,18 +156,6 @@ func (v *verifier) openCheck(fsys disk.FS, name string) (fileCheck, error) {
 		return nil, fs.ErrNotExist
 	}
 	return txnlog.OpenVerifier(fsys, segments[i:], s.dir.DatabaseID, &s.written)
-}
-
-type snapshotCheck struct{ *snapshot.Reader }
-
-// Step implements fileCheck. It counts decompressed bytes, because they determine the CPU time.
-func (c snapshotCheck) Step(maxBytes int64) (n int64, err error) {
-	for n < maxBytes && err == nil {
-		var record []byte
-		_, record, err = c.Next()
-		n += int64(len(record))
-	}
-	return n, err
 }
 
 // CheckFile verifies a whole snapshot or log segment of this store. If the file is damaged or unreadable, CheckFile requests a repair and

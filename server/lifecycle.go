@@ -7,14 +7,15 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 // stopPatience is how long Stop waits for one part. A part that takes longer is left behind: what it holds isn't
 // acknowledged, and a process that hangs at its end is worse.
 const stopPatience = 10 * time.Second
 
-// Stop stops the features, closes the stages' sessions and the clients' connections, stops the stages, syncs and closes the log, and
-// unlocks the data directory. It may be called more than once, and before Start.
+// Stop stops the features, closes the stages' sessions and the clients' connections, stops the stages, syncs and closes the log,
+// archives its end, and unlocks the data directory. It may be called more than once, and before Start.
 func (s *Server) Stop() {
 	s.stopping.Store(true)
 	s.once.Do(s.stop)
@@ -35,6 +36,9 @@ func (s *Server) stop() {
 	s.stopActor(s.diskMonitor)
 	s.ports.close()
 	s.stopActor(s.commands)
+	if s.env != nil {
+		feature.Finish(&s.env.Features)
+	}
 	if s.stopLoops != nil {
 		s.stopLoops()
 	}

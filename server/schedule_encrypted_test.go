@@ -44,6 +44,7 @@ func (s *scheduled) useKeys(dir string, keys *encryption.Keys, keep int) {
 	s.Schedule = backup.NewSchedule(s.env.Backups, backup.ScheduleOptions{
 		FS: s.disk, Dir: dir, Store: s.env.Store, Every: config.Schedule{Interval: time.Hour}, Keep: config.Retention{Count: keep}, Keys: keys,
 		Leads: func() bool { return true }, Applied: s.env.View().LastZxid, Now: func() time.Time { return time.UnixMilli(s.clock.WallMs()) },
+		VerifyRate: 100 << 10,
 	})
 }
 

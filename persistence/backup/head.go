@@ -2,6 +2,7 @@ package backup
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -94,13 +95,16 @@ func AppendHead(dst []byte, i Info) []byte {
 	return append(append(dst, head...), record...)
 }
 
+// ErrNoBackup reports that a file does not start like a backup.
+var ErrNoBackup = errors.New("is not a backup")
+
 // ReadHead reads a backup header, and returns its contents and its length in bytes. name identifies the file or stream in errors.
 func ReadHead(in io.Reader, name string) (Info, int64, error) {
 	head := make([]byte, headerSize)
 	n, err := io.ReadFull(in, head)
 	switch {
 	case n >= len(magic) && string(head[:len(magic)]) != magic, n < len(magic) && isEnd(err):
-		return Info{}, 0, fmt.Errorf("%s is not a backup: it does not start with the header that `troupe backup save` writes", name)
+		return Info{}, 0, fmt.Errorf("%s %w: it does not start with the header that `troupe backup save` writes", name, ErrNoBackup)
 	case isEnd(err):
 		return Info{}, 0, damage(name, 0, "the backup header is truncated")
 	case err != nil:

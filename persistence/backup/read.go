@@ -87,6 +87,12 @@ func (r *Reader) Next() (kind byte, record []byte, err error) {
 	return kind, record, withBackupRemedy(err)
 }
 
+// Step verifies the checksums of about maxBytes of records; see snapshot.Reader.Step.
+func (r *Reader) Step(maxBytes int64) (int64, error) {
+	n, err := r.snapshot.Step(maxBytes)
+	return n, withBackupRemedy(err)
+}
+
 // Close releases the file. It may be called more than once.
 func (r *Reader) Close() error { return r.snapshot.Close() }
 

@@ -19,7 +19,11 @@ const syncBytes = 4 << 20
 // and has been verified. If it fails, an existing file with that name is unchanged and no temporary file remains. If progress is not
 // nil, it is called with the number of bytes written.
 func Save(fsys disk.FS, name string, stream io.Reader, progress func(bytes int64)) (Info, error) {
-	temp := name + disk.TempSuffix
+	return SaveVia(fsys, name+disk.TempSuffix, name, stream, progress)
+}
+
+// SaveVia is like Save, with a given name for the temporary file in the same directory.
+func SaveVia(fsys disk.FS, temp, name string, stream io.Reader, progress func(bytes int64)) (Info, error) {
 	f, err := disk.CreateFresh(fsys, temp)
 	if err != nil {
 		return Info{}, err

@@ -330,3 +330,14 @@ func grow(b []byte, n int64) []byte {
 	}
 	return b[:n]
 }
+
+// Step verifies and skips about maxBytes of records, and returns their size. It counts decompressed bytes, because they determine the CPU
+// time. It returns io.EOF at the end of an intact snapshot.
+func (r *Reader) Step(maxBytes int64) (n int64, err error) {
+	for n < maxBytes && err == nil {
+		var record []byte
+		_, record, err = r.Next()
+		n += int64(len(record))
+	}
+	return n, err
+}

@@ -43,6 +43,7 @@ func (e *Extent) of(seg Segment) int64 {
 type Verifier struct {
 	s       *segmentScanner
 	chain   uint64 // the last zxid according to the next segment; 0 if unknown
+	intact  int64  // the offset after the last valid record
 	growing bool   // the segment may end with an unfinished batch
 }
 
@@ -65,6 +66,23 @@ func OpenVerifier(fsys disk.FS, segments []Segment, databaseID uint64, written *
 	return v, nil
 }
 
+// OpenCopyVerifier prepares to verify an archived copy of a segment, which must end with a complete record.
+func OpenCopyVerifier(fsys disk.FS, seg Segment, databaseID uint64) (*Verifier, error) {
+	s, err := openSegment(fsys, seg, databaseID)
+	if err != nil {
+		return nil, err
+	}
+	return &Verifier{s: s}, nil
+}
+
+// Intact returns the length of the start of the segment that has been verified, or 0 if that has no transaction.
+func (v *Verifier) Intact() int64 {
+	if v.s.count == 0 {
+		return 0
+	}
+	return v.intact
+}
+
 // Step verifies about maxBytes and returns the exact number. It returns io.EOF at the end of an intact segment.
 func (v *Verifier) Step(maxBytes int64) (int64, error) {
 	s, from := v.s, v.s.off
@@ -80,6 +98,7 @@ func (v *Verifier) Step(maxBytes int64) (int64, error) {
 		if what := checkOrder(r, prev, s.head.first, isFirst); what != "" {
 			return s.off - from, s.orderDamage(r, prev, what)
 		}
+		v.intact = s.off
 	}
 	return s.off - from, nil
 }

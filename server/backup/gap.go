@@ -55,8 +55,7 @@ func (s *Schedule) isCut(h *lineage.History) bool {
 
 // extraDue reports whether an extra backup is due because of a cut.
 func (s *Schedule) extraDue(h *lineage.History, now time.Time) bool {
-	last, _ := s.Last()
-	return s.isCut(h) && now.Sub(last) >= extraInterval && now.Sub(s.savedAt).Abs() >= s.pause
+	return s.isCut(h) && now.Sub(s.scheduledAt) >= extraInterval && now.Sub(s.savedAt).Abs() >= s.pause
 }
 
 // noticeWait records whether the leader is waiting for an extra backup.

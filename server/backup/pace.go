@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"time"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -14,7 +15,10 @@ const (
 )
 
 // paced is a file system that throttles reads.
-type paced struct{ disk.FS }
+type paced struct {
+	disk.FS
+	canceled <-chan struct{} // ends the reads, which would otherwise delay a shutdown
+}
 
 // Open implements disk.FS.
 func (p paced) Open(name string) (disk.File, error) {
@@ -22,16 +26,24 @@ func (p paced) Open(name string) (disk.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pacedFile{f}, nil
+	return pacedFile{f, p.canceled}, nil
 }
 
 // Unwrap returns the file system without throttling.
 func (p paced) Unwrap() disk.FS { return p.FS }
 
-type pacedFile struct{ disk.File }
+type pacedFile struct {
+	disk.File
+	canceled <-chan struct{}
+}
 
 // Read implements io.Reader.
 func (f pacedFile) Read(b []byte) (int, error) {
+	select {
+	case <-f.canceled:
+		return 0, context.Canceled
+	default:
+	}
 	n, err := f.File.Read(b)
 	time.Sleep(chunkDelay * time.Duration(n) / chunkBytes)
 	return n, err

@@ -50,7 +50,10 @@ func (s *Schedule) prune(place archive.Place, h *lineage.History, now time.Time)
 		return nil
 	}
 	removed := expired(s.o.Keep, own, now)
-	for _, b := range own[:removed] {
+	damaged := slices.DeleteFunc(h.DamagedBackups(), func(b lineage.Backup) bool { // they expire too, but displace no intact backup
+		return b.Info.Time.After(own[removed].Info.Time) || !Outlived(s.o.Keep, len(own)+1, now.Sub(b.Info.Time))
+	})
+	for _, b := range slices.Concat(own[:removed], damaged) {
 		if err := disk.RemoveIfExists(place.FS, b.Path); err != nil {
 			return fmt.Errorf("remove an old backup: %w", err)
 		}

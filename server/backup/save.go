@@ -29,7 +29,7 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 		return "", err
 	}
 	name := s.o.Keys.Name(bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store)))
-	throttled := paced{s.o.Keys.FS(fsys)}
+	throttled := paced{s.o.Keys.FS(fsys), ctx.Done()}
 	var info file.Info
 	if bucket.IsURL(name) {
 		info, err = bucket.SaveEncryptedBackup(throttled, s.o.Keys, name, stream, stream.Bytes, nil)
@@ -39,7 +39,8 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 	} else {
 		var stored io.Reader
 		if stored, err = s.o.Keys.Encrypt(stream); err == nil {
-			info, err = file.Save(throttled, name, stored, nil)
+			temp := s.o.Keys.Name(bucket.Join(s.o.Dir, temporaryName(stream.Info, s.o.Store))) + disk.TempSuffix
+			info, err = file.SaveVia(throttled, temp, name, stored, nil)
 		}
 	}
 	if err != nil {
@@ -67,12 +68,15 @@ func (s *Schedule) estimate() int64 {
 // attempt to save a backup leaves a snapshot on the server's disk.
 func (s *Schedule) prepare(fsys disk.FS) error {
 	if !bucket.IsURL(s.o.Dir) {
+		if _, err := fsys.Stat(s.o.Dir); err != nil { // an existing directory keeps the mode that the operator gave it
+			defer disk.InheritGroupWrite(s.o.FS, s.o.Dir)
+		}
 		return disk.MkdirDurable(fsys, s.o.Dir)
 	}
 	if s.Problem() == nil {
 		return nil
 	}
-	name := "write-test-" + ownerOf(s.o.Store.EnsembleID(), s.o.Store) + disk.TempSuffix
+	name := s.writeTestName()
 	if err := bucket.WriteFile(fsys, s.o.Dir, name, []byte("Troupe tests whether it can write here.\n")); err != nil {
 		return err
 	}

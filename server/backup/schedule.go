@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,7 +40,7 @@ const (
 	// leaderListInterval and followerListInterval are how often a server without work lists a bucket, in order to notice an outage.
 	leaderListInterval   = time.Minute
 	followerListInterval = 10 * time.Minute
-	// bridgeInterval limits the extra backups for a store that is too slow for the log. They would otherwise displace all older backups.
+	// bridgeInterval limits the extra backups for a store that is too slow for the log.
 	bridgeInterval = time.Hour
 	// rollInterval limits the age of the current segment, which each upload to a bucket repeats. More segments would slow every scan.
 	rollInterval = 4 * time.Hour
@@ -63,6 +62,8 @@ type ScheduleOptions struct {
 	Now     func() time.Time
 	Log     zerolog.Logger
 	Keys    *encryption.Keys // if nil, new files are not encrypted
+	// VerifyRate is the number of bytes per second that the leader reads to find damage. 0 turns that off.
+	VerifyRate int64
 }
 
 // Schedule saves backups when they are due, archives the log next to them, and removes old files. If several servers
@@ -73,6 +74,8 @@ type Schedule struct {
 	cache     lineage.Cache
 	copier    archive.Copier
 	space     space
+	verifier  verifier
+	role      lastRole
 	failedAt  time.Time  // of the last failed check
 	mustPrune bool       // a backup has been saved, and the old ones have not been removed yet
 	checked   localState // before the last successful check
@@ -83,9 +86,16 @@ type Schedule struct {
 	repairs   int64        // the store's number of repairs at the last check
 	repaired  bool         // a repair may have moved log files aside that were not archived
 
-	savedAt time.Time     // when the last backup was finished
-	pause   time.Duration // between savedAt and an extra backup
-	extra   string        // the path of the last backup that was saved only because of a cut
+	checks    *periodic.Task // runs Check
+	canceled  sync.Once
+	helpers   []*periodic.Task    // the other tasks
+	sightings map[string]sighting // of other members' temporary files at the last check, by path
+
+	scheduledAt time.Time     // of the newest scheduled backup at the last listing; zero if there is none
+	replacedAt  time.Time     // when a backup last replaced a damaged file
+	savedAt     time.Time     // when the last backup was finished
+	pause       time.Duration // between savedAt and an extra backup
+	extra       string        // the path of the last backup that was saved only because of a cut
 
 	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
@@ -143,34 +153,20 @@ func (s *Schedule) KeyError() error {
 	return nil
 }
 
-// Start runs the schedule and the check of the free space as supervised actors on the runtime's clock, until stop is called.
-func (s *Schedule) Start(rt *engine.Runtime) (stop func()) {
-	schedule := periodic.Start(rt, periodic.Options{Name: "backup-schedule", Interval: checkInterval, Immediately: true, Run: s.Check})
-	space := periodic.Start(rt, periodic.Options{Name: "backup-space", Interval: spaceInterval, Immediately: true, Run: s.trimArchive})
+// Start runs the schedule and its helpers as supervised actors on the runtime's clock. finish stops them, and archives the rest of the
+// log. It returns within finishTimeout. A server calls it once it has closed its log, so that no acknowledged write follows.
+func (s *Schedule) Start(rt *engine.Runtime) (finish func()) {
+	start := func(name string, interval time.Duration, run func(context.Context)) *periodic.Task {
+		return periodic.Start(rt, periodic.Options{Name: name, Interval: interval, Immediately: true, Run: run})
+	}
+	s.checks = start("backup-schedule", checkInterval, s.Check)
+	s.helpers = []*periodic.Task{
+		start("backup-space", spaceInterval, s.trimArchive),
+		start("backup-verifier", verifyInterval, func(ctx context.Context) { s.Verify(ctx) }),
+		start("backup-role", roleInterval, func(context.Context) { s.recordRole() }),
+	}
 	s.o.Store.OnFullLog(s.trimForLog)
-	return func() {
-		s.o.Store.OnFullLog(nil)
-		var stopping sync.WaitGroup // each may wait for a hung share
-		stopping.Go(space.Stop)
-		schedule.Stop()
-		stopping.Wait()
-	}
-}
-
-// Run runs the schedule until ctx is canceled.
-//
-// Deprecated: use Start, which survives a panic and follows the runtime's clock.
-func (s *Schedule) Run(ctx context.Context) {
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
-	for {
-		s.Check(ctx)
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+	return func() { s.finish(rt) }
 }
 
 // Check performs any backup, archiving or cleanup that is due.
@@ -237,18 +233,22 @@ func (s *Schedule) idle(seen localState, now time.Time) bool {
 	if !seen.leads {
 		return now.Sub(s.checkedAt) < followerListInterval
 	}
-	last, ok := s.Last()
-	return ok && !Due(s.o.Every, last, now) && now.Sub(s.checkedAt) < leaderListInterval
+	return !Due(s.o.Every, s.scheduledAt, now) && s.Damage() == nil && now.Sub(s.checkedAt) < leaderListInterval
 }
 
 func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	fsys := bucket.Mount(ctx, s.o.FS, s.o.Dir)
+	defer s.shareDirectories()
 	place, h, err := s.list(fsys)
+	if err == nil {
+		s.removeLeftovers(fsys, h, now)
+	}
 	if err != nil || place.Upto == lineage.Unlimited || !s.o.Leads() {
 		s.cutSince.Store(0)
 		return err
 	}
-	due, gap := s.due(h, now), false
+	due := s.recopyDamaged(place, h, now) || s.due(h, now)
+	gap := false
 	if !due {
 		s.noticePurgedLog(h)
 	}
@@ -265,6 +265,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	}
 	if due {
 		view := s.service.o.View()
+		damaged := s.verifier.damaged()
 		if saved, err = s.save(ctx, fsys); err != nil {
 			return err
 		}
@@ -272,6 +273,9 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		s.cutSince.Store(0)
 		if s.mustPrune = true; gap {
 			s.bridgedAt = now
+		}
+		if err := s.removeDamaged(place, damaged, saved); err != nil {
+			return err
 		}
 		if place, h, err = s.list(fsys); err != nil || place.Upto == lineage.Unlimited {
 			return err
@@ -335,7 +339,7 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 func (s *Schedule) owns(h *lineage.History, url string) bool {
 	name := path.Base(url)
 	if url == bucket.Join(s.o.Dir, name) {
-		return strings.HasPrefix(name, scheduledPrefix) && strings.Contains(name, "-"+ownerOf(s.o.Store.EnsembleID(), s.o.Store)+"-")
+		return s.isScheduledName(name)
 	}
 	return slices.ContainsFunc(h.Archived, func(l *lineage.Log) bool { return url == bucket.Join(l.Dir, name) })
 }
@@ -351,13 +355,14 @@ func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
 	s.locked.Store(new(h.KeyError()))
 	s.readShortened(p.Upto)
 	s.measure(h)
-	newest := int64(0)
-	for _, f := range h.Backups {
-		if !postdated(f, s.o.Now()) {
-			newest = f.Info.Time.UnixMilli()
-		}
+	s.verifier.watch(s.filesToVerify(fsys, h))
+	now := s.o.Now()
+	s.scheduledAt = newestTime(scheduled(h.Backups, now), now)
+	if newest := newestTime(h.Backups, now); newest.IsZero() {
+		s.last.Store(0)
+	} else {
+		s.last.Store(newest.UnixMilli())
 	}
-	s.last.Store(newest)
 	s.listed.Store(new(h.Listed))
 	return p, h, nil
 }
@@ -368,27 +373,10 @@ func (s *Schedule) open(fsys disk.FS, cache *lineage.Cache) (archive.Place, *lin
 	if view := s.service.o.View(); view != nil {
 		p.Upto, p.Tree = s.o.Applied(), view.Tree
 	}
-	h, err := lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Keys: p.Keys, Cache: cache})
+	h, err := history(p, cache)
 	return p, h, err
 }
 
-// due reports whether a backup is due, by the schedule or because the current timeline has none yet. The log is archived only from a
-// scheduled backup on, so a manual one does not replace the first.
-func (s *Schedule) due(h *lineage.History, now time.Time) bool {
-	last, ok := s.Last()
-	return !ok || Due(s.o.Every, last, now) || len(scheduled(h.Backups, now)) == 0 ||
-		h.Backups[len(h.Backups)-1].Info.Zxid < h.Current().Start
-}
-
-// Due reports whether a backup is due at now, given the time of the last one.
-func Due(every config.Schedule, last, now time.Time) bool {
-	if every.Interval > 0 {
-		return !now.Before(last.Add(every.Interval))
-	}
-	year, month, day := now.Date()
-	at := time.Date(year, month, day, 0, int(every.At/time.Minute), 0, 0, now.Location())
-	if at.After(now) {
-		at = time.Date(year, month, day-1, 0, int(every.At/time.Minute), 0, 0, now.Location())
-	}
-	return last.Before(at)
+func history(p archive.Place, cache *lineage.Cache) (*lineage.History, error) {
+	return lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Keys: p.Keys, Cache: cache})
 }

@@ -229,7 +229,7 @@ func (s *Service) serveBackup(ctx context.Context, r *members.Request, answer io
 	if o.AtOnce {
 		err = file.CopySnapshot(answer, taken.File, info)
 	} else {
-		err = file.CopySnapshot(answer, pacedFile{taken.File}, info)
+		err = file.CopySnapshot(answer, pacedFile{taken.File, ctx.Done()}, info)
 	}
 	if err == nil {
 		s.created.Add(1)

@@ -30,8 +30,8 @@ var dataGroup = &keyGroup{
 			"Allows startup when there is a transaction log but no snapshot. Use it only for a migration, because the server then cannot detect "+
 				"that snapshot files were lost."),
 		keyMeasure("verifyBytesPerSecond", "2097152", unitBytes, 0, func(c *Config) any { return &c.Data.VerifyRate },
-			"Rate at which the server verifies its snapshots and transaction log in the background, so that it repairs damage before a restart "+
-				"needs the files. 0 turns the verification off.").ours(),
+			"Rate at which the server verifies and repairs its snapshots and log in the background, and the leader the newest backup and the "+
+				"archive after it. 0 turns the verification off.").ours(),
 		keyText("import.allowPartialAt", "", func(c *Config) any { return &c.Data.AllowPartialAt },
 			"Imports ZooKeeper's data although transactions may be missing, provided that the data ends at this zxid. The error that refuses "+
 				"the import shows the value, such as 0x2a. The setting has no effect once the data is imported.").ours(),

@@ -23,8 +23,8 @@ import (
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
-const listLong = `Lists the backups in backup.dir of a running ensemble, and the range of time that "troupe backup restore --at" covers. The
-command can be sent to any member and requires the admin role. Given a directory or s3://BUCKET/PREFIX, it lists that
+const listLong = `Lists the backups in backup.dir of a running ensemble, the range of time that "troupe backup restore --at" covers, and
+how far backup.dir alone reaches. It requires the admin role. Given a directory or s3://BUCKET/PREFIX, it lists that
 location and contacts no member.
 
 Only the header of each backup is read; "troupe backup inspect FILE" verifies a whole file. The range comes from the first and last
@@ -140,6 +140,9 @@ func writeCatalog(w io.Writer, c *archive.Catalog) {
 			from = r.FromTime
 		}
 		fmt.Fprintf(w, "  %s to %s (zxid %s to %s)\n", localTime(from), to, messages.Printable(r.FromZxid), messages.Printable(r.ToZxid))
+	}
+	if end := c.Archived; end != nil {
+		fmt.Fprintf(w, "without the members' own logs, %s reaches:\n  %s (zxid %s)\n", where, localTime(end.Time), messages.Printable(end.Zxid))
 	}
 	for _, problem := range c.Problems {
 		fmt.Fprintf(w, "warning: %s\n", messages.Printable(problem))

@@ -23,6 +23,9 @@ type Catalog struct {
 	Backups  []Entry           `json:"backups"`            // of all ensembles, oldest first
 	Ranges   []Range           `json:"ranges"`             // oldest first; null if they were not determined
 	Problems []string          `json:"problems"`           // unreadable files, and the reason why Ranges is null
+	// Archived is the newest state that the directory provides without the servers' own logs. It is set only with Ranges, by a server
+	// whose ensemble has a backup there.
+	Archived *Moment `json:"archived,omitempty"`
 	// KeyMissing reports that one of the Problems is a file of the ensemble that no key decrypts.
 	KeyMissing bool `json:"key_missing,omitempty"`
 }
@@ -47,6 +50,12 @@ type Range struct {
 	ToTime   time.Time `json:"to_time"`
 	ToZxid   string    `json:"to_zxid"`
 	Present  bool      `json:"present"` // the range ends with the server's current state
+}
+
+// Moment identifies a state by its last transaction.
+type Moment struct {
+	Time time.Time `json:"time"`
+	Zxid string    `json:"zxid"`
 }
 
 // Catalog lists the backups in p.Backups. If withRanges is true, it also determines the ranges, without verifying every record in them.
@@ -128,7 +137,24 @@ func (p Place) ranges(ctx context.Context, cache *lineage.Cache, c *Catalog) ([]
 		r.ToZxid, r.FromTime, r.ToTime = end.String(), r.FromTime.UTC(), r.ToTime.UTC()
 		ranges = append(ranges, r)
 	}
-	return ranges, nil
+	if p.Store != nil && len(line.Backups) > 0 {
+		c.Archived, err = archivedEnd(ctx, line.WithoutStore())
+	}
+	return ranges, err
+}
+
+// archivedEnd follows the archived log from the newest backup up to its end or its first gap.
+func archivedEnd(ctx context.Context, line *lineage.History) (*Moment, error) {
+	newest := line.Backups[len(line.Backups)-1].Info
+	w := &walker{line: line, log: line.Cursor()}
+	defer w.log.Close()
+	w.log.MoveTo(newest.Zxid)
+	r := Range{ToTime: newest.Time}
+	end, err := w.extend(ctx, &r)
+	if err != nil {
+		return nil, err
+	}
+	return &Moment{Time: r.ToTime.UTC(), Zxid: end.String()}, nil
 }
 
 // extend follows the logs up to their end or the next gap. It sets r.ToTime and r.Present, and returns the last zxid that it reached.

@@ -14,7 +14,7 @@ func TestCatalogRangesEndAtGaps(t *testing.T) {
 	p := newPast(t, 1)
 	for range 2 {
 		p.write(1)
-		p.backup()
+		p.backupOf(1)
 		for range 99 {
 			p.write(1)
 		}
@@ -37,6 +37,12 @@ func TestCatalogRangesEndAtGaps(t *testing.T) {
 	}
 	c, err = p.place(0).Catalog(t.Context(), true)
 	if err != nil || len(c.Ranges) != 1 || !c.Ranges[0].Present || c.Ranges[0].ToZxid != p.tree().LastZxid().String() {
-		t.Errorf("with the server's log: %+v, %v", c, err)
+		t.Fatalf("with the server's log: %+v, %v", c, err)
+	}
+	archived := c.Ranges[0].ToZxid
+	p.write(1)
+	c, err = p.place(0).Catalog(t.Context(), true)
+	if err != nil || c.Archived == nil || c.Archived.Zxid != archived || c.Ranges[0].ToZxid == archived {
+		t.Errorf("after a write that is only in the server's log: %+v and %+v, %v", c.Archived, c.Ranges, err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 
@@ -103,6 +102,9 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	return copied, cmp.Or(err, bucket.Failure(p.FS))
 }
 
+// Hurry ends the pause that limits the rate of the copies of an unfinished segment.
+func (c *Copier) Hurry() { c.pause = 0 }
+
 func (c *Copier) reportGap(to string, last messages.Zxid) {
 	if c.OnGap != nil && !bucket.IsURL(to) {
 		c.OnGap(last)
@@ -200,15 +202,7 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	if extends && existing.Size > 0 && size-existing.Size <= maxAppendBytes && txnlog.ExtendCopy(fsys, source, size, name) == nil {
 		return true, nil
 	}
-	_, plainErr := fsys.Stat(name)
-	if bucket.IsURL(name) {
-		err = p.upload(io.LimitReader(in, size), size, p.Keys.Name(name))
-	} else {
-		err = p.copyFile(io.LimitReader(in, size), p.Keys.Name(name))
-	}
-	if err == nil && p.Keys != nil && plainErr == nil { // the start of the segment was archived without the key
-		err = disk.RemoveIfExists(fsys, name)
-	}
+	err = p.writeSegment(in, size, name)
 	if err == nil && whole && !bucket.IsURL(name) {
 		err = disk.RemoveIfExists(p.Keys.FS(fsys), path.Join(to+currentSuffix, path.Base(name)))
 	}

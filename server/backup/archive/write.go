@@ -12,6 +12,20 @@ import (
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
+// writeSegment creates or replaces an archived segment with the first size bytes of in. name is its plain name.
+func (p Place) writeSegment(in io.Reader, size int64, name string) (err error) {
+	_, plainErr := p.FS.Stat(name)
+	if bucket.IsURL(name) {
+		err = p.upload(io.LimitReader(in, size), size, p.Keys.Name(name))
+	} else {
+		err = p.copyFile(io.LimitReader(in, size), p.Keys.Name(name))
+	}
+	if err == nil && p.Keys != nil && plainErr == nil { // the start of the segment was archived without the key
+		err = disk.RemoveIfExists(p.FS, name)
+	}
+	return err
+}
+
 // upload copies a file to a bucket and verifies the object by reading it back. It keeps an object that cannot be read, or that still
 // appears with another size, because that object has replaced the only copy of earlier transactions.
 func (p Place) upload(in io.Reader, size int64, to string) error {

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"path"
@@ -79,10 +80,11 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 		stored.AwaitsRestore = wait.awaits
 		search = periodic.Start(env.Runtime, periodic.Options{Name: "backup-search", Interval: searchInterval, Run: wait.search})
 	}
-	stop := schedule.Start(env.Runtime)
+	finish := schedule.Start(env.Runtime)
 	findings := func() []feature.Finding { return Findings(env, schedule) }
 	return feature.Parts{
-		Stop: func() { search.Stop(); stop() }, Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
+		Stop: func() { search.Stop(); schedule.Cancel() }, Finish: finish,
+		Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
 		Findings: func() []feature.Finding {
 			return slices.Concat(notRestored(env, schedule.Listed()), findings(), shortened(schedule), lockedFiles(env, schedule))
 		},
@@ -93,7 +95,7 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 func Findings(env *command.Environment, schedule *backup.Schedule) []feature.Finding {
 	err := schedule.Problem()
 	if err == nil {
-		if err = schedule.Gap(); err != nil && (server{env}).leads() {
+		if err = cmp.Or(schedule.Damage(), schedule.Gap()); err != nil && (server{env}).leads() {
 			return []feature.Finding{{Code: "backup_failing", Degraded: true, Text: messages.Printable(err.Error())}}
 		}
 		return nil
@@ -126,9 +128,10 @@ func shortened(schedule *backup.Schedule) []feature.Finding {
 func NewSchedule(env *command.Environment, dir string, every config.Schedule, keep config.Retention) *backup.Schedule {
 	return backup.NewSchedule(env.Backups, backup.ScheduleOptions{
 		FS: env.FS, Dir: dir, Every: every, Keep: keep, Store: env.Store, Leads: server{env}.leads, Keys: env.BackupKeys,
-		Applied: func() messages.Zxid { return env.View().LastZxid() },
-		Now:     func() time.Time { return time.UnixMilli(env.Runtime.Clock.WallMs()) },
-		Log:     env.Runtime.Log.With().Str("component", "backup").Logger(),
+		VerifyRate: env.Config.Data.VerifyRate,
+		Applied:    func() messages.Zxid { return env.View().LastZxid() },
+		Now:        func() time.Time { return time.UnixMilli(env.Runtime.Clock.WallMs()) },
+		Log:        env.Runtime.Log.With().Str("component", "backup").Logger(),
 	})
 }
 

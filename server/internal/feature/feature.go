@@ -31,6 +31,8 @@ type Parts struct {
 	Metrics []prometheus.Collector // are exported at /metrics and in support bundles
 	// Findings returns this server's current problems for the status report. It is called concurrently and must not block.
 	Findings func() []Finding
+	// Finish is called once after Stop, when the server has closed its ports and its log, and before it unlocks the data directory.
+	Finish func()
 }
 
 // Route is an admin route. The admin server authorizes each request before it calls the handler.
@@ -68,6 +70,7 @@ type Set struct {
 	routes   []Route
 	metrics  []prometheus.Collector
 	findings []func() []Finding
+	finishes []func()
 	served   bool // the admin server has read the routes
 }
 
@@ -99,6 +102,9 @@ func Start[E any](s *Set, env E, list []func(E) (Parts, error)) (stop func(), er
 func (s *Set) add(p Parts) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if p.Finish != nil {
+		s.finishes = append(s.finishes, p.Finish)
+	}
 	if s.served && len(p.Routes)+len(p.Metrics) > 0 {
 		return errors.New("start a feature: a feature with routes or metrics must precede the admin server in the list")
 	}
@@ -114,6 +120,16 @@ func (s *Set) add(p Parts) error {
 		s.findings = append(s.findings, p.Findings)
 	}
 	return nil
+}
+
+// Finish calls Parts.Finish of the stopped features.
+func Finish(s *Set) {
+	s.mu.Lock()
+	finishes := s.finishes
+	s.mu.Unlock()
+	for _, finish := range slices.Backward(finishes) {
+		finish()
+	}
 }
 
 // RoutesOf returns the routes of all features. After the first call, a feature with routes or metrics fails to start.

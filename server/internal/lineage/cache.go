@@ -111,7 +111,7 @@ func (c *Cache) listSegments(l *Log) error {
 				if i+1 < len(files) {
 					last = files[i+1].First - 1
 				}
-				l.skipped = append(l.skipped, skippedSegment{f.Path, messages.Zxid(last), i+1 == len(files), err})
+				l.skipped = append(l.skipped, skippedSegment{f.Path, messages.Zxid(f.First), messages.Zxid(last), i+1 == len(files), err})
 				continue
 			}
 			s = &Segment{Path: f.Path, First: messages.Zxid(f.First), prev: messages.Zxid(prev), chain: messages.Zxid(chain)}

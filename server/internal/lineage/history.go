@@ -154,6 +154,14 @@ func (h *History) openStore() error {
 	return new(Cache).listSegments(h.Own) // not cached, because truncation changes these files
 }
 
+// WithoutStore returns the same history without the server's own snapshots and log, for a Cursor that reads only the backup directory.
+func (h *History) WithoutStore() *History {
+	alone := *h
+	alone.Own = nil
+	alone.Bases = slices.DeleteFunc(slices.Clone(h.Bases), func(b Base) bool { return !b.Backup })
+	return &alone
+}
+
 // logs returns all logs, the server's own first.
 func (h *History) logs() []*Log {
 	if h.Own == nil {

@@ -27,6 +27,7 @@ type Log struct {
 // skippedSegment is a segment whose header is unreadable, or that was removed during the scan.
 type skippedSegment struct {
 	path   string
+	first  messages.Zxid
 	last   messages.Zxid // the zxid before the next segment or, without one, its own first zxid
 	newest bool
 	err    error
@@ -94,6 +95,22 @@ func (l *Log) segmentAt(zxid messages.Zxid) *Segment {
 		}
 	}
 	return nil
+}
+
+// SegmentsAfter returns the segments of a log that a reader opens in order to continue after a zxid, including those whose header is
+// damaged. That always includes the newest one, because only its contents show where the log ends.
+func (h *History) SegmentsAfter(l *Log, zxid messages.Zxid) (segments []*Segment) {
+	for i, s := range l.Segments {
+		if (i+1 == len(l.Segments) || l.Last(i) > zxid) && h.Usable(l, s.First) {
+			segments = append(segments, s)
+		}
+	}
+	for _, s := range l.skipped {
+		if (s.newest || s.last > zxid) && errors.Is(s.err, disk.ErrDamaged) && h.Usable(l, s.first) {
+			segments = append(segments, &Segment{Path: s.path, First: s.first})
+		}
+	}
+	return segments
 }
 
 // Starts returns the zxids after which a usable segment starts, in ascending order.

@@ -19,7 +19,9 @@ import (
 )
 
 const (
-	logsName  = "log"       // in the backup directory; it has a subdirectory for each data directory
+	// LogsName is the directory of the archived logs in the backup directory. It has a subdirectory for each data directory.
+	LogsName = "log"
+
 	labelName = "timelines" // in each of those subdirectories, and in the data directory
 	maxLabel  = 4 << 20     // bytes
 )
@@ -133,7 +135,7 @@ func (h *History) openDirectory() error {
 	h.Foreign = len(backups) - len(h.Backups)
 	h.shared = h.Foreign > 0 || len(unreadable) > 0 || len(h.Archived) < len(logs)
 	if h.Own != nil {
-		h.ownCopy = bucket.Join(h.o.Dir, logsName+"/"+h.Own.Directory.String())
+		h.ownCopy = bucket.Join(h.o.Dir, LogsName+"/"+h.Own.Directory.String())
 		if !ours[h.Own.Directory] { // this data directory previously archived logs for another ensemble
 			h.ownCopy += "-" + h.ensemble.String()
 		}
@@ -148,7 +150,7 @@ func (h *History) listArchived() (logs []*Log, err error) {
 	if h.o.Store == nil {
 		wanted = h.o.Ensemble
 	}
-	parent := bucket.Join(h.o.Dir, logsName)
+	parent := bucket.Join(h.o.Dir, LogsName)
 	names, err := h.o.FS.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the archived logs: %w", err)

@@ -12,7 +12,9 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup/encryption"
+	"github.com/troupekeeper/troupe/server/bucket"
 )
 
 // generatedName matches the name of a scheduled backup or the default name of a manual one. It captures the time, the ensemble id of a
@@ -55,6 +57,17 @@ func (c *Cache) Locked(ensemble messages.EnsembleID, manual bool) (locked []Lock
 
 // LockedBackups returns this ensemble's locked backups. A server does not depend on manual backups, so they count only without a Store.
 func (h *History) LockedBackups() []Locked { return h.o.Cache.Locked(h.ensemble, h.o.Store == nil) }
+
+// DamagedBackups returns this ensemble's scheduled backups that cannot be opened because of damage. Info has only what the name shows.
+func (h *History) DamagedBackups() (damaged []Backup) {
+	for name, cached := range h.o.Cache.backups {
+		invalid := errors.Is(cached.err, disk.ErrDamaged) || errors.Is(cached.err, backup.ErrNoBackup)
+		if info := infoFromName(name); invalid && info.Ensemble != 0 && info.Ensemble == h.ensemble {
+			damaged = append(damaged, Backup{Path: bucket.Join(h.o.Dir, name), Info: info})
+		}
+	}
+	return damaged
+}
 
 // KeyError returns the error for one of this ensemble's files that no key decrypts, or nil if there is none.
 func (h *History) KeyError() error {

@@ -63,17 +63,31 @@ func (t *Task) Stop() {
 	if t == nil {
 		return
 	}
-	t.cancel()
-	t.schedule(t.pid) // only clears the timer now
-	timeout := time.NewTimer(stopTimeout)
-	defer timeout.Stop()
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	t.StopBy(ctx)
+}
+
+// StopBy is like Stop, but abandons the run in progress when ctx ends. It reports whether the run has returned.
+func (t *Task) StopBy(ctx context.Context) (returned bool) {
+	t.Cancel()
+	defer t.rt.System.Root.Stop(t.pid)
 	select {
 	case t.running <- struct{}{}:
 		<-t.running
-	case <-timeout.C:
-		t.rt.Log.Warn().Str("actor", t.o.Name).Dur("after_ms", stopTimeout).Msg("a background task did not stop in time and was abandoned")
+	case <-ctx.Done():
+		if len(t.running) > 0 {
+			t.rt.Log.Warn().Str("actor", t.o.Name).Msg("a background task did not stop in time and was abandoned")
+			return false
+		}
 	}
-	t.rt.System.Root.Stop(t.pid)
+	return true
+}
+
+// Cancel cancels the run in progress and prevents further runs, without waiting. Stop or StopBy must follow.
+func (t *Task) Cancel() {
+	t.cancel()
+	t.schedule(t.pid) // only clears the timer now
 }
 
 // schedule replaces the timer of the next run. If the task has stopped, it sets no new timer.
