@@ -1,6 +1,7 @@
 package moving
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -34,7 +35,11 @@ func (i *importRun) configure() ([]config.Warning, error) {
 		return nil, err
 	}
 	if !info.IsDir() {
-		return i.load(i.source)
+		warnings, err := i.load(i.source)
+		if err != nil {
+			err = cmp.Or(i.checkText(), err)
+		}
+		return warnings, err
 	}
 	if filepath.Base(dir) == databaseDir {
 		dir = filepath.Dir(dir)
@@ -45,6 +50,15 @@ func (i *importRun) configure() ([]config.Warning, error) {
 	i.conf, _, err = config.Load("", nil, map[string]string{"dataDir": dir})
 	i.member = exists(filepath.Join(dir, "myid"))
 	return nil, err
+}
+
+// checkText returns an error if the supposed zoo.cfg has another format, such as that of a snapshot. The error says how to read it.
+func (i *importRun) checkText() error {
+	in, err := userfile.Source{Name: i.file}.Open(i.cmd.Context(), userfile.Text)
+	if err == nil {
+		in.Close()
+	}
+	return err
 }
 
 // load reads a zoo.cfg. Relative paths are resolved against the working directory, as a server would do. If no data is found there,

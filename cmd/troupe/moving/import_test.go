@@ -98,6 +98,12 @@ func TestImportFails(t *testing.T) {
 	}
 	dir := writeZooKeeperDir(t)
 	file := filepath.Join(dir, databaseDir, zookeeper.SnapshotName(4))
+	for _, source := range []string{empty, file} {
+		t.Chdir(dir) // the import of a file may change the working directory
+		if _, err := runImport(t, source); err == nil || !strings.Contains(err.Error(), "version-2/snapshot.0") {
+			t.Errorf("%s: %v, want the place of a lone snapshot", source, err)
+		}
+	}
 	b, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
