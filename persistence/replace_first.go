@@ -19,9 +19,9 @@ var ErrHasData = errors.New("data already exists")
 // all members get the same tree. The tree records that it started from a backup, so that a later restore of the same backup gets the
 // safety margin too.
 //
-// On an ensemble member, the restored state has a zxid in epoch 0, and acceptedEpoch is set to the epoch of the nodes' raised zxids. The
-// member therefore wins an election against members without data, but loses against any ensemble that has had a leader. The first new
-// epoch is higher than the epoch of every node.
+// On an ensemble member, the restored state has a zxid in epoch 0, and acceptedEpoch is set to the backup's epoch. The member therefore
+// wins an election against members without data, but loses against any ensemble that has had a leader, and can follow the backup's own.
+// If it leads, it chooses an epoch above that of the root's raised mzxid.
 func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err error) {
 	if err := checkEpoch(t); err != nil {
 		return err
@@ -41,13 +41,14 @@ func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err err
 	if last := r.Tree.LastZxid(); last != 0 {
 		return fmt.Errorf("%w in %s, up to transaction %v", ErrHasData, s.dir.EpochDir, last)
 	}
-	zxid := RestoreZxidAlone(0, BeyondFork(t.LastZxid()))
+	newest := t.LastZxid()
+	zxid := RestoreZxidAlone(0, BeyondFork(newest))
 	t.Found(zxid, r.Tree)
 	if !alone {
-		if err := s.SetEpoch(AcceptedEpochFile, zxid.Epoch()); err != nil {
+		zxid = messages.MakeZxid(0, restoreCounters)
+		if err := s.SetEpoch(AcceptedEpochFile, max(1, newest.Epoch())); err != nil {
 			return err
 		}
-		zxid = messages.MakeZxid(0, restoreCounters)
 	}
 	p, err := s.PrepareReplacement(t, zxid, r.Tree.ConfigNode())
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -135,6 +136,31 @@ func TestNewEnsembleBeginsWithABackup(t *testing.T) {
 			t.Errorf("%d servers: a second start with a backup: %v", servers, err)
 		}
 		e.StopAll()
+	}
+}
+
+// An operator may pass --restore to a member that has lost its disk, although the others still serve.
+func TestMemberThatStartsFromABackupFollowsItsEnsemble(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	name := filepath.Join(t.TempDir(), "a.backup")
+	source := ""
+	e := servertest.Start(t, servertest.Options{
+		Voters: 3, OnDisk: true, Keys: servertest.Keys(superDigest),
+		Change: func(_ *servertest.Member, o *server.Options) { o.Restore = source },
+	})
+	createRetrying(t, e.Connect(), "/saved")
+	saved := os.WriteFile(name, []byte(getAsSuper(e.Leader(), "/backup").Body), 0o600)
+	createRetrying(t, e.Connect(), "/later")
+	m := e.Follower()
+	m.Stop()
+	if err := errors.Join(saved, os.RemoveAll(filepath.Join(m.DataDir(), "troupe"))); err != nil {
+		t.Fatal(err)
+	}
+	source = name
+	m.Start()
+	if _, err := m.Connect().Exists(t.Context(), "/later"); err != nil {
+		t.Error(err)
 	}
 }
 

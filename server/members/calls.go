@@ -25,7 +25,7 @@ import (
 )
 
 // ErrEarlierRelease means that a member runs a release that does not support calls, or does not support this call.
-var ErrEarlierRelease = errors.New("it runs release 0.6 or earlier, which does not support this request")
+var ErrEarlierRelease = errors.New("it runs release 0.7 or earlier, which does not support this request")
 
 // ErrNotJoined means that a server cannot handle a call because it is still waiting to join or bootstrap an ensemble.
 var ErrNotJoined = errors.New("it has not joined an ensemble yet")

@@ -79,14 +79,17 @@ func (r *role) lead(from origin) error {
 	if err != nil {
 		return err
 	}
+	accepted := r.epochs.Accepted
 	if from.data != nil {
 		identity.Digest = from.data.Tree.ReplicatedDigest()
+		root, _ := from.data.Tree.LookupString(messages.RootPath)
+		accepted = max(accepted, root.Mzxid().Epoch()) // the first epoch after persistence.Store.BeginWith must exceed the raised zxids
 	}
 	members := zab.LeaderMembers{
 		Current: r.members.Current(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.status.Recovery, Identity: identity,
 	}
 	r.emit(StartLeader{Generation: r.generation, InPlace: from.data == nil, Start: zab.LeaderStart{
-		Members: members, Accepted: r.epochs.Accepted, Current: r.epochs.Current, Last: from.last, PassedOver: r.search.passedOver,
+		Members: members, Accepted: accepted, Current: r.epochs.Current, Last: from.last, PassedOver: r.search.passedOver,
 		Moves: &r.moves,
 	}})
 	r.stall.leading = true
