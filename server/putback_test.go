@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/putback"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/subtree"
 )
 
 // world is an ensemble with a client, and a saved copy of the last server's state on disk.
@@ -227,7 +228,7 @@ func TestRestoreOfASubtreeIsRejected(t *testing.T) {
 	w.save()
 	w.delete("/gone/x", "/gone")
 	w.create(client.Persistent, "/later")
-	for path, want := range map[string]error{"/later": putback.ErrNotInBackup, "/gone/x": putback.ErrParentMissing} {
+	for path, want := range map[string]error{"/later": putback.ErrNotInBackup, "/gone/x": subtree.ErrParentMissing} {
 		if _, err := putback.RestoreSubtree(w.ctx, w.target(), path, w.backup, nil); !errors.Is(err, want) {
 			t.Errorf("%s: %v, want %v", path, err, want)
 		}

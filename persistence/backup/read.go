@@ -69,8 +69,8 @@ func withBackupRemedy(err error) error {
 // Info returns the contents of the header.
 func (r *Reader) Info() Info { return r.info }
 
-// Limit bounds the memory for the contents of the backup; see snapshot.Reader.Limit.
-func (r *Reader) Limit(bytes int64) { r.snapshot.Limit(bytes) }
+// Limit bounds the memory for the reader's buffers; see snapshot.Reader.Limit.
+func (r *Reader) Limit(reserve func(bytes int64) error) { r.snapshot.Limit(reserve) }
 
 // Directory returns the id of the data directory that the backup's snapshot came from.
 func (r *Reader) Directory() messages.DirectoryID {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"math"
 	"path"
 	"sort"
 	"strings"
@@ -28,18 +27,18 @@ type Source interface {
 // must not believe what it built until Next has returned io.EOF: only then has
 // the trailer been seen.
 type Reader struct {
-	file   Source
-	in     *bufio.Reader
-	err    error
-	info   Info
-	off    int64  // where the next block begins
-	sum    uint32 // CRC of the last block, or of the header
-	stored []byte
-	raw    []byte
-	rest   []byte // records of the block that are still to come
-	left   uint32 // their number
-	zstd   *zstd.Decoder
-	limit  int64 // see Limit
+	file    Source
+	in      *bufio.Reader
+	err     error
+	info    Info
+	off     int64  // where the next block begins
+	sum     uint32 // CRC of the last block, or of the header
+	stored  []byte
+	raw     []byte
+	rest    []byte // records of the block that are still to come
+	left    uint32 // their number
+	zstd    *zstd.Decoder
+	reserve func(bytes int64) error // see Limit; may be nil
 }
 
 // Open opens a snapshot and checks its header. databaseID must match it; 0
@@ -56,7 +55,7 @@ func Open(fsys disk.FS, name string, databaseID uint64) (*Reader, error) {
 // OpenBehind is Open for the file name, which is open and read up to the offset at which the snapshot begins. The reader closes it, also
 // if there is an error.
 func OpenBehind(f Source, name string, offset int64, databaseID uint64) (*Reader, error) {
-	r := &Reader{file: f, info: Info{Path: name}, off: offset, limit: math.MaxInt64}
+	r := &Reader{file: f, info: Info{Path: name}, off: offset}
 	if err := r.readHeader(databaseID); err != nil {
 		_ = f.Close()
 		return nil, err
@@ -101,15 +100,9 @@ func (r *Reader) readHeader(databaseID uint64) error {
 	return nil
 }
 
-// ErrTooLarge means that a snapshot exceeds the limit set with Reader.Limit. The file may be valid.
-var ErrTooLarge = errors.New("the decompressed contents are too large")
-
-// recordOverhead is a lower bound on the memory that a record takes in a tree in addition to its size in the file.
-const recordOverhead = 32
-
-// Limit makes Next fail with ErrTooLarge before it reads a block that would bring the memory needed for all records so far, plus the
-// block's buffer, above the given number of bytes. Use it to load a file from an untrusted source.
-func (r *Reader) Limit(bytes int64) { r.limit = bytes }
+// Limit makes Next call reserve before it allocates a buffer for a block, and fail with its error. A small compressed file can have a
+// block of any size.
+func (r *Reader) Limit(reserve func(bytes int64) error) { r.reserve = reserve }
 
 // Info returns what the header says; Records and RawBytes count what was read so
 // far and are complete when Next has returned io.EOF.
@@ -160,10 +153,9 @@ func (r *Reader) nextBlock() error {
 	if stored > r.info.FileBytes-r.off-blockHeaderSize {
 		return r.damage(fmt.Sprintf("block of %d bytes extends past the end of the file", stored))
 	}
-	if int64(r.info.RawBytes)+raw+(int64(r.info.Records)+int64(count))*recordOverhead+max(raw, stored) > r.limit {
-		return fmt.Errorf("read %s at byte %d: %w: they need more than %s", r.info.Path, r.off, ErrTooLarge, messages.FormatSize(r.limit))
+	if err := r.grow(&r.stored, stored); err != nil {
+		return err
 	}
-	r.stored = grow(r.stored, stored)
 	if err := r.readFull(r.stored, "block"); err != nil {
 		return err
 	}
@@ -212,7 +204,10 @@ func (r *Reader) unpack(raw int64) error {
 	if err := frame.Decode(r.stored); err != nil || !frame.HasFCS || frame.FrameContentSize != uint64(raw) {
 		return r.damage("the size in the compressed frame does not match the block header")
 	}
-	out, err := r.zstd.DecodeAll(r.stored, grow(r.raw, raw+zstdSlack)[:0])
+	if err := r.grow(&r.raw, raw+zstdSlack); err != nil {
+		return err
+	}
+	out, err := r.zstd.DecodeAll(r.stored, r.raw[:0])
 	if err != nil || int64(len(out)) != raw {
 		return r.damage(fmt.Sprintf("block does not decompress to %d bytes", raw))
 	}
@@ -323,12 +318,19 @@ func listFiles(fsys disk.FS, dir, suffix string) ([]File, error) {
 	return list, nil
 }
 
-// grow returns a slice of length n, reusing b's memory where it suffices.
-func grow(b []byte, n int64) []byte {
-	if int64(cap(b)) < n {
-		return make([]byte, n)
+// grow gives a buffer the length n, and reuses its memory if that suffices.
+func (r *Reader) grow(b *[]byte, n int64) error {
+	if int64(cap(*b)) >= n {
+		*b = (*b)[:n]
+		return nil
 	}
-	return b[:n]
+	if r.reserve != nil {
+		if err := r.reserve(n); err != nil {
+			return err
+		}
+	}
+	*b = make([]byte, n)
+	return nil
 }
 
 // Step verifies and skips about maxBytes of records, and returns their size. It counts decompressed bytes, because they determine the CPU

@@ -20,11 +20,14 @@ type Loader struct {
 	header HeaderRecord
 	end    EndRecord
 	acls   map[uint32]uint32 // id in the snapshot → in the table
-	slots  slotMap
+	slots  slotMap[uint32]
 	parent struct{ from, to uint32 } // the parent that was asked for last
 	acl    struct{ from, to uint32 }
 	node   NodeRecord
 	known  int // nodes whose record has come; others have only been named as a parent
+
+	keeps   func(*NodeRecord) bool // selects the nodes of a partial tree; nil for all nodes
+	skipped int                    // nodes that keeps has rejected
 }
 
 // NewLoader returns a loader that waits for the header.
@@ -130,6 +133,10 @@ func (l *Loader) addNode(r *NodeRecord) error {
 	if err := l.checkNode(r); err != nil {
 		return err
 	}
+	if l.keeps != nil && !l.keeps(r) {
+		l.skipped++
+		return nil
+	}
 	acl, err := l.aclID(r)
 	if err != nil {
 		return err
@@ -229,8 +236,8 @@ func (l *Loader) Finish() (*Tree, error) {
 		return nil, fmt.Errorf("%w: the end record is missing", ErrRecord)
 	case l.known != t.nodes.live:
 		return nil, fmt.Errorf("%w: %d nodes are referenced as parents but have no record", ErrRecord, t.nodes.live-l.known)
-	case uint64(l.known) != l.header.Nodes || l.end.Nodes != l.header.Nodes:
-		return nil, fmt.Errorf("%w: found %d nodes, but the header lists %d", ErrRecord, l.known, l.header.Nodes)
+	case uint64(l.known+l.skipped) != l.header.Nodes || l.end.Nodes != l.header.Nodes:
+		return nil, fmt.Errorf("%w: found %d nodes, but the header lists %d", ErrRecord, l.known+l.skipped, l.header.Nodes)
 	case uint64(len(t.sessions.byID)) != l.header.Sessions:
 		return nil, fmt.Errorf("%w: found %d sessions, but the header lists %d", ErrRecord, t.SessionCount(), l.header.Sessions)
 	case uint64(len(l.acls)) != l.header.ACLs:
@@ -251,7 +258,7 @@ func (l *Loader) Finish() (*Tree, error) {
 	if reached != t.nodes.live {
 		return nil, fmt.Errorf("%w: %d nodes are unreachable from the root", ErrRecord, t.nodes.live-reached)
 	}
-	if t.digest != l.end.Digest {
+	if l.skipped == 0 && t.digest != l.end.Digest {
 		return nil, fmt.Errorf("%w: digest mismatch: computed %x, stored %x", ErrRecord, t.digest, l.end.Digest)
 	}
 	for _, p := range []string{messages.SystemPath, messages.QuotaPath, messages.ConfigPath} {
@@ -306,29 +313,6 @@ func (t *Tree) sumUp() int {
 		}
 		s = t.nodes.at(s).next
 	}
-}
-
-// slotMap maps slots of a snapshot to what is stored for them. Deleting leaves gaps in the numbers, so it is kept in
-// pages, and the last page is remembered because records come in the order of their slots.
-type slotMap struct {
-	pages map[uint32]*[slotPage]uint32
-	last  *[slotPage]uint32
-	index uint32
-}
-
-const slotPage = 256
-
-func (m *slotMap) at(i uint32) *uint32 {
-	if p := i / slotPage; m.last == nil || m.index != p {
-		if m.pages == nil {
-			m.pages = map[uint32]*[slotPage]uint32{}
-		}
-		if m.pages[p] == nil {
-			m.pages[p] = new([slotPage]uint32)
-		}
-		m.last, m.index = m.pages[p], p
-	}
-	return &m.last[i%slotPage]
 }
 
 // Records are successive records of a snapshot, decoded before the loader gets them: that can happen on another goroutine. The zero

@@ -75,7 +75,7 @@ func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 func (a *Server) undelete(w http.ResponseWriter, r *http.Request, from history.Source, at messages.Zxid, out Undeletion) {
 	found, err := history.Find(r.Context(), from, out.Path, at)
 	if err != nil {
-		a.fail(w, http.StatusNotFound, err)
+		a.failBuild(w, http.StatusNotFound, err)
 		return
 	}
 	out.AtZxid, out.DeletedMs = found.At.String(), found.TimeMs
@@ -89,7 +89,6 @@ func (a *Server) undelete(w http.ResponseWriter, r *http.Request, from history.S
 		out.User = deletion.User
 	}
 	err = a.putBack(w, r, "undelete", out.DryRun, func(t putback.Target, report func(any)) (err error) {
-		t.History = &from
 		out.Undeleted, err = putback.Undelete(r.Context(), t, found, out.As, out.DryRun, func(u putback.Undeleted) {
 			out.Undeleted = u
 			report(&out)
@@ -100,6 +99,12 @@ func (a *Server) undelete(w http.ResponseWriter, r *http.Request, from history.S
 		out.Error = err.Error()
 	}
 	_ = writeAnswer(w, out)
+}
+
+// failBuild reports that an earlier state could not be built.
+func (a *Server) failBuild(w http.ResponseWriter, status int, err error) {
+	failure, _ := errors.AsType[*restore.Error](restore.BuildError(status, err))
+	a.fail(w, failure.Status, failure)
 }
 
 // putBack runs and audits an operation with superuser access to this ensemble. A dry run gets no client. report sends a line of progress
@@ -177,9 +182,9 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer release()
-	then, err := a.backupTree(w, r)
+	then, err := a.backupTree(w, r, q.Path)
 	if err != nil {
-		a.fail(w, http.StatusBadRequest, err)
+		a.failBuild(w, http.StatusBadRequest, err)
 		return
 	}
 	err = a.putBack(w, r, "restoreSubtree", out.DryRun, func(t putback.Target, report func(any)) (err error) {
@@ -197,16 +202,17 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 	_ = writeAnswer(w, out)
 }
 
-// backupTree builds the tree for the requested point in time, or from the named or uploaded backup.
-func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree, error) {
-	v, when := r.URL.Query(), archive.When{}
+// backupTree builds the subtree at top for the requested point in time, or from the named or uploaded backup.
+func (a *Server) backupTree(w http.ResponseWriter, r *http.Request, top string) (*tree.Tree, error) {
+	v := r.URL.Query()
+	when := archive.When{Part: archive.Part{Top: top}}
 	stored, _, err := a.namedBackup(r)
 	if err != nil {
 		return nil, err
 	}
 	if stored != nil {
 		defer stored.Close()
-		return a.receivedTree(r.Context(), stored)
+		return a.receivedTree(r.Context(), stored, top)
 	}
 	if text := v.Get("at_zxid"); text != "" {
 		when.Zxid, err = parseZxid("at_zxid", text)
@@ -217,7 +223,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 		}
 		when.Time = time.UnixMilli(ms)
 	} else {
-		return a.receivedTree(r.Context(), pacedUpload(w, r))
+		return a.receivedTree(r.Context(), pacedUpload(w, r), top)
 	}
 	if err != nil {
 		return nil, err
@@ -240,8 +246,8 @@ const subtreeDiskReserve = 256 << 20
 
 var subtreeFiles atomic.Int64 // numbers the files of uploaded backups
 
-// receivedTree writes an uploaded backup to disk, where it can be verified, and builds its tree.
-func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, error) {
+// receivedTree writes an uploaded backup to disk, where it can be verified, and builds its subtree at top.
+func (a *Server) receivedTree(ctx context.Context, body io.Reader, top string) (*tree.Tree, error) {
 	dir := a.env.Store.Dir().SnapshotDir
 	free, err := a.env.FS.Free(dir)
 	if err != nil {
@@ -262,6 +268,6 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, 
 		return nil, fmt.Errorf("%s has only %s free, which is not enough for the backup: free up space or use another member",
 			dir, messages.FormatSize(free))
 	}
-	then, _, err := restore.LoadUpload(a.env.FS, name)
+	then, _, err := restore.LoadUpload(ctx, a.env.FS, name, top)
 	return then, err
 }

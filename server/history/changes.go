@@ -4,14 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // The kinds of change to a node.
@@ -51,6 +48,7 @@ type Change struct {
 	Swept string `json:"swept,omitempty"`
 
 	owner messages.Owner // of a created node
+	slot  uint32         // in a snapshot, while Path is still empty
 }
 
 // Changes is the history of a node or subtree.
@@ -207,60 +205,6 @@ func (l *lister) noteGap(g gap) {
 	}
 }
 
-// fromSnapshot adds the changes that a snapshot contains and the log does not. For a subtree query, it adds only changes that fall into
-// a gap in the log.
-func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
-	clear(l.sweepable)
-	if l.Below && first {
-		return nil
-	}
-	if l.start != 0 && l.newest == 0 { // the snapshot must be compared with the state before the start
-		l.newest, l.exists = l.start, true
-		if !l.Below {
-			n, err := l.nodeAt(l.Path, l.start)
-			l.newest, l.exists = max(n.Mzxid, 1), err == nil
-		}
-	}
-	nodes, err := l.snapshotNodes(f, l.Path, l.Below)
-	if ctx := l.ctx.Err(); ctx != nil {
-		return ctx
-	}
-	if err != nil {
-		l.notes = append(l.notes, err.Error())
-		return nil
-	}
-	l.complete = l.complete || len(nodes) > 0 || first
-	if !first && l.Below {
-		l.notes = append(l.notes, fmt.Sprintf("a restore or a snapshot from the leader replaced this server's data at %v: nodes deleted by it "+
-			"are not listed", f.Zxid))
-	}
-	was := l.newest
-	for i := range nodes {
-		n := &nodes[i]
-		if n.Mzxid == was && l.exists || l.Below && n.Mzxid < was || first && l.first != 0 && n.Mzxid >= l.first {
-			continue
-		}
-		c := Change{
-			Zxid: n.Mzxid, TimeMs: n.Mtime, Path: n.Path, Change: Changed, Version: n.Version, Ephemeral: n.Owner.IsEphemeral(), FromSnapshot: true,
-		}
-		if n.Mzxid == n.Czxid {
-			c.Change = Created
-		}
-		if persistence.IsRestore(n.Mzxid) {
-			c.TimeMs, c.PutBack = 0, true
-		} else if !first && n.Mzxid <= was { // a restore by an earlier release preserved the zxids
-			c.Zxid, c.TimeMs, c.PutBack = f.Zxid, 0, true
-		}
-		l.newest = max(l.newest, n.Mzxid)
-		l.add(c, n.Data)
-	}
-	if len(nodes) == 0 && l.exists && !l.Below {
-		l.add(Change{Zxid: f.Zxid, Path: l.Path, Change: Deleted, FromSnapshot: true}, nil)
-	}
-	l.exists = len(nodes) > 0
-	return nil
-}
-
 // add records a change if it matches the query.
 func (l *lister) add(c Change, data []byte) {
 	if c.Zxid < l.Since || c.TimeMs != 0 && c.TimeMs < l.SinceMs {
@@ -274,6 +218,16 @@ func (l *lister) add(c Change, data []byte) {
 		l.found = append(l.found[:0], l.found[len(l.found)-l.Limit:]...)
 		l.more = true
 	}
+}
+
+// complete fills in the text forms of the ids, the data size and the data preview.
+func (c *Change) complete(data []byte) {
+	c.ZxidText = c.Zxid.String()
+	if c.Session != 0 {
+		c.SessionID = c.Session.String()
+	}
+	c.Bytes = len(data)
+	c.Text, c.Cut = preview(data)
 }
 
 // maxTextBytes is the maximum number of bytes of a value included in a list of changes.

@@ -99,7 +99,7 @@ func TestHistoryReachesBeforePurgedLogs(t *testing.T) {
 		t.Errorf("a value that nobody knows any more: %q, %v", data, err)
 	}
 	found, err := history.Find(t.Context(), k.source(), "/gone", 0)
-	if err != nil || len(found.Nodes) != 1 || string(found.Nodes[0].Data) != "gone" {
+	if err != nil || len(nodesOf(found)) != 1 || string(nodesOf(found)[0].Data) != "gone" {
 		t.Errorf("the deleted node: %+v, %v", found, err)
 	}
 }
@@ -148,6 +148,29 @@ func TestHistoryKnowsARestore(t *testing.T) {
 			t.Errorf("%s: %q, %v", path, data, err)
 		}
 	}
+}
+
+// The nodes of a snapshot get their paths after the newest have been selected. The stored users must not show even then.
+func TestSubtreeListFromASnapshot(t *testing.T) {
+	k := newKit(t)
+	k.create(ann, "/0", "")
+	leader := newKit(t)
+	for i := range 50 {
+		leader.create(ann, fmt.Sprint("/", i), "")
+	}
+	for _, path := range []string{"/7/x", "/7/x/y", messages.UsersPath, messages.UsersTablePath} {
+		leader.create(ann, path, "text")
+	}
+	disktest.Must(t, k.store.WriteSnapshot(leader.state.Tree))
+	from := k.source()
+	from.Upto = leader.state.Tree.LastZxid()
+	found, err := history.Read(t.Context(), from, history.Query{Path: "/", Below: true, Limit: 3})
+	disktest.Must(t, err)
+	var got []string
+	for _, c := range found.Changes {
+		got = append(got, c.Path+" "+c.Text)
+	}
+	k.expect("the newest", got, messages.UsersTablePath+" ", messages.UsersPath+" text", "/7/x/y text")
 }
 
 // TestArchiveReachesFurther purges a server's log while an archive holds a copy of it, continued by another server's log.

@@ -2,6 +2,7 @@ package history_test
 
 import (
 	"errors"
+	"fmt"
 	"reflect"
 	"testing"
 
@@ -10,11 +11,27 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
+type node struct {
+	Path             string
+	Data             []byte
+	ACL              []messages.ACL
+	Ctime, Mtime     int64
+	Version, Creates int32
+}
+
+func nodesOf(s *history.Subtree) (nodes []node) {
+	top, _ := s.Tree.LookupString(s.Path)
+	for path, n := range top.Sorted {
+		nodes = append(nodes, node{path, n.Data(), n.ACL(), n.Stat().Ctime, n.Stat().Mtime, n.Version(), n.Creates()})
+	}
+	return nodes
+}
+
 func (k *kit) find(path string, at messages.Zxid) (paths []string) {
 	k.t.Helper()
 	found, err := history.Find(k.t.Context(), k.source(), path, at)
 	disktest.Must(k.t, err)
-	for _, n := range found.Nodes {
+	for _, n := range nodesOf(found) {
 		paths = append(paths, n.Path)
 	}
 	return paths
@@ -50,14 +67,13 @@ func TestDeletedSubtreeIsPutTogether(t *testing.T) {
 		found, err := history.Find(t.Context(), k.source(), "/app", 0)
 		disktest.Must(t, err)
 		open := messages.WorldACL(messages.PermAll)
-		want := []history.Node{
+		want := []node{
 			{Path: "/app", Data: []byte("1"), ACL: open, Ctime: 3000, Mtime: 3000, Creates: 4},
 			{Path: "/app/a", Data: []byte{}, ACL: open, Ctime: 4000, Mtime: 4000, Creates: 1},
 			{Path: "/app/a/x", Data: []byte("y"), ACL: open, Ctime: 5000, Mtime: 9000, Version: 1},
 		}
 		for i := range want {
-			got := found.Nodes[i]
-			got.Czxid, got.Mzxid = 0, 0
+			got := nodesOf(found)[i]
 			if !reflect.DeepEqual(got, want[i]) {
 				t.Errorf("snapshot %v: %+v, want %+v", withSnapshot, got, want[i])
 			}
@@ -80,6 +96,43 @@ func TestEarlierDeletesStayDeleted(t *testing.T) {
 	k.expect("deleted at last", k.find("/app", 0), "/app", "/app/c")
 	if _, err := history.Find(t.Context(), k.source(), "/other", 0); !errors.Is(err, history.ErrNotDeleted) {
 		t.Errorf("a node that never was: %v", err)
+	}
+}
+
+// A subtree or a value needs no transactions from before its creation, and all later ones.
+func TestMissingSegment(t *testing.T) {
+	k := newKit(t)
+	k.create(ann, "/a", "")
+	k.roll()
+	lost := k.create(ann, "/a/child", "")
+	k.roll()
+	k.create(ann, "/a/new", "")
+	last := k.create(ann, "/a/new/child", "")
+	disktest.Must(t, k.fs.Remove(fmt.Sprintf("%s/log.%016x", k.store.Dir().LogDir, uint64(lost))))
+	for _, path := range []string{"/", "/a", "/a/child"} {
+		if found, err := history.Find(t.Context(), k.source(), path, last); err == nil || errors.Is(err, history.ErrNoValue) {
+			t.Errorf("%s: %+v, %v", path, found, err)
+		}
+	}
+	if _, err := history.Value(t.Context(), k.source(), "/a", last); err == nil {
+		t.Error("got a value that the missing segment may have changed")
+	}
+	k.expect("created after the gap", k.find("/a/new", last), "/a/new", "/a/new/child")
+}
+
+func TestOthersWriteDuringADeletion(t *testing.T) {
+	k := newKit(t)
+	for _, path := range []string{"/app", "/app/again", "/app/theirs", "/app/theirs/x"} {
+		k.create(ann, path, "first")
+	}
+	k.delete(ann, "/app/again", "/app/theirs/x")
+	k.delete(bob, "/app/theirs")
+	k.create(bob, "/app/again", "second")
+	k.delete(ann, "/app/again", "/app")
+	found, err := history.Find(t.Context(), k.source(), "/app", 0)
+	disktest.Must(t, err)
+	if got := nodesOf(found); len(got) != 2 || string(got[1].Data) != "second" {
+		t.Errorf("got %+v", got)
 	}
 }
 

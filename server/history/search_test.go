@@ -229,7 +229,7 @@ func TestDeletionAcrossSegments(t *testing.T) {
 		k.doAt(100_000+i*50_000, ann, messages.OpDelete, &messages.DeleteTxn{Path: fmt.Sprint("/a/", i)})
 	}
 	k.doAt(1_100_000, ann, messages.OpDelete, &messages.DeleteTxn{Path: "/a"})
-	if found, err := history.Find(t.Context(), k.source(), "/a", 0); err != nil || len(found.Nodes) != 21 {
+	if found, err := history.Find(t.Context(), k.source(), "/a", 0); err != nil || len(nodesOf(found)) != 21 {
 		t.Errorf("got %+v, %v", found, err)
 	}
 }

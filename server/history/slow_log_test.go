@@ -40,7 +40,7 @@ func undeletedValue(ctx context.Context, s history.Source, at messages.Zxid) (st
 	if err != nil {
 		return "", err
 	}
-	return string(found.Nodes[0].Data), nil
+	return string(nodesOf(found)[0].Data), nil
 }
 
 func restoredValue(ctx context.Context, s history.Source, when archive.When) (string, error) {

@@ -1,203 +1,108 @@
 package history
 
 import (
-	"bytes"
-	"errors"
-	"io"
-	"path"
+	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/persistence/snapshot"
+	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Node is the complete state of a node at some point in history.
-type Node struct {
-	Path              string
-	Data              []byte // nil is distinct from empty
-	ACL               []messages.ACL
-	Owner             messages.Owner
-	Czxid, Mzxid      messages.Zxid
-	Ctime, Mtime      int64 // Unix milliseconds
-	Version, Aversion int32
-	Creates           int32 // number of children ever created
-	ExcessCreates     int64 // the part of that number above 2³¹-1; see messages.SplitCreates
-}
-
-// snapshotNodes reads the node at path from a snapshot and, if the argument below is true, its descendants. It reads the file twice.
-// The first pass identifies the relevant records, because a record refers to its parent by slot number and parents may come after their
-// children.
-func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node, error) {
-	s := &selection{names: strings.Split(strings.Trim(path, "/"), "/"), below: below, named: map[uint32]string{}}
-	if path == messages.RootPath {
-		s.names = nil
+// fromSnapshot adds the changes that a snapshot contains and the log does not. For a subtree query, it adds only changes that fall into
+// a gap in the log.
+func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
+	clear(l.sweepable)
+	if l.Below && first {
+		return nil
 	}
-	err := r.eachRecord(b, func(record any) {
-		if n, ok := record.(*tree.NodeRecord); ok {
-			s.learn(n)
-		}
-	})
-	if err != nil || !s.find() {
-		return nil, err
-	}
-	var found []Node
-	var slots []uint32
-	acls := map[uint32][]messages.ACL{}
-	err = r.eachRecord(b, func(record any) {
-		switch n := record.(type) {
-		case *tree.ACLRecord:
-			acls[n.ID] = n.List
-		case *tree.NodeRecord:
-			if !s.has(n.Slot) {
-				return
-			}
-			s.named[n.Slot] = string(n.Name)
-			slots = append(slots, n.Slot)
-			found = append(found, Node{
-				Data: bytes.Clone(n.Data), ACL: acls[n.ACL], Owner: n.Owner, Czxid: n.Czxid, Mzxid: n.Mzxid, Ctime: n.Ctime, Mtime: n.Mtime,
-				Version: n.Version, Aversion: n.Aversion, Creates: n.Creates, ExcessCreates: n.ExcessCreates,
-			})
-		}
-	})
-	for i, slot := range slots {
-		found[i].Path = s.path(slot, path)
-		found[i].Data = messages.WithoutSecrets(found[i].Path, found[i].Data)
-	}
-	return found, err
-}
-
-// newestNodes is snapshotNodes for the newest readable snapshot at or before a zxid. at is its zxid, or 0 if there is none.
-func (r *reader) newestNodes(upto messages.Zxid, path string, below bool) (nodes []Node, at messages.Zxid) {
-	for _, b := range slices.Backward(r.line.Bases) {
-		if b.Zxid > upto {
-			continue
-		}
-		if nodes, err := r.snapshotNodes(b, path, below); err == nil {
-			return nodes, b.Zxid
+	if l.start != 0 && l.newest == 0 { // the snapshot must be compared with the state before the start
+		l.newest, l.exists = l.start, true
+		if !l.Below {
+			v, err := l.valueAt(l.Path, l.start)
+			l.newest = max(v.mzxid, 1)
+			l.exists = err == nil
 		}
 	}
-	return nil, 0
-}
-
-// recordReader reads the records of a snapshot or a backup.
-type recordReader interface {
-	Next() (kind byte, record []byte, err error)
-	Close() error
-}
-
-func (r *reader) openBase(b lineage.Base) (recordReader, error) {
-	if b.Backup {
-		return backup.Open(r.Keys.FS(r.FS), b.Path)
+	present, err := l.addNodes(f, first)
+	if ctx := l.ctx.Err(); ctx != nil {
+		return ctx
 	}
-	return snapshot.Open(r.FS, b.Path, r.Store.Dir().DatabaseID)
-}
-
-// eachRecord calls add for each record of a snapshot. A record is valid only until the next call.
-func (r *reader) eachRecord(b lineage.Base, add func(record any)) error {
-	in, err := r.openBase(b)
 	if err != nil {
-		return err
+		l.notes = append(l.notes, err.Error())
+		return nil
 	}
-	defer in.Close()
-	for {
-		kind, record, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
+	l.complete = l.complete || present || first
+	if !first && l.Below {
+		l.notes = append(l.notes, fmt.Sprintf("a restore or a snapshot from the leader replaced this server's data at %v: nodes deleted by it "+
+			"are not listed", f.Zxid))
+	}
+	if !present && l.exists && !l.Below {
+		l.add(Change{Zxid: f.Zxid, Path: l.Path, Change: Deleted, FromSnapshot: true}, nil)
+	}
+	l.exists = present
+	return nil
+}
+
+// addNodes adds the nodes of a snapshot that the log does not explain, and reports whether the snapshot has the queried node. The records
+// have no paths, so these are determined afterward, and only for the changes that remain in the list.
+func (l *lister) addNodes(f lineage.Base, first bool) (present bool, err error) {
+	selection, err := l.selectIn(f, l.Path)
+	if err != nil {
+		return false, err
+	}
+	was := l.newest
+	err = selection.Each(l.Below, func(n *tree.NodeRecord) {
+		present = true
+		if (n.Mzxid == was && l.exists) || (l.Below && n.Mzxid < was) || (first && l.first != 0 && n.Mzxid >= l.first) {
+			return
 		}
-		var decoded any
-		if err == nil {
-			decoded, err = tree.DecodeRecord(kind, record)
+		c := Change{
+			Zxid: n.Mzxid, TimeMs: n.Mtime, Change: Changed, Version: n.Version, Ephemeral: n.Owner.IsEphemeral(), FromSnapshot: true, slot: n.Slot,
 		}
-		if err == nil {
-			err = r.pace.rest(r.ctx, len(record))
+		if n.Mzxid == n.Czxid {
+			c.Change = Created
 		}
-		if err != nil {
+		if restored := persistence.IsRestore(n.Mzxid); restored || (!first && n.Mzxid <= was) {
+			c.TimeMs = 0
+			c.PutBack = true
+			if !restored { // a restore by an earlier release preserved the zxids
+				c.Zxid = f.Zxid
+			}
+		}
+		l.newest = max(l.newest, n.Mzxid)
+		l.add(c, n.Data)
+	})
+	if err == nil {
+		err = l.addPaths(selection)
+	}
+	l.found = slices.DeleteFunc(l.found, func(c Change) bool { return c.Path == "" })
+	return present, err
+}
+
+// addPaths completes the changes that come from the selected records.
+func (l *lister) addPaths(selection *tree.Selection) (err error) {
+	var unnamed []*Change
+	var slots []uint32
+	for i := range l.found {
+		if c := &l.found[i]; c.Path == "" {
+			unnamed = append(unnamed, c)
+			slots = append(slots, c.slot)
+		}
+	}
+	paths := []string{l.Path}
+	if l.Below && len(slots) > 0 {
+		if paths, err = selection.Paths(slots); err != nil {
 			return err
 		}
-		add(decoded)
 	}
-}
-
-// selection determines which records of a snapshot belong to a path.
-type selection struct {
-	names   []string // path components
-	below   bool
-	parents []uint32          // indexed by slot
-	member  []byte            // indexed by slot: 0 (unknown), inside or outside
-	named   map[uint32]string // names of the relevant slots
-	top     uint32
-}
-
-const (
-	inside  = 1
-	outside = 2
-)
-
-func (s *selection) learn(n *tree.NodeRecord) {
-	for int(n.Slot) >= len(s.parents) {
-		s.parents = append(s.parents, 0)
-	}
-	s.parents[n.Slot] = n.Parent
-	for _, name := range s.names {
-		if name == string(n.Name) {
-			s.named[n.Slot] = name
+	for i, c := range unnamed {
+		c.Path = paths[i]
+		c.slot = 0
+		if c.Path == messages.UsersTablePath { // see messages.WithoutSecrets
+			c.complete(nil)
 		}
 	}
-}
-
-// find reports whether the snapshot has a node at the path.
-func (s *selection) find() bool {
-	s.member = make([]byte, len(s.parents))
-	for slot := range s.named {
-		at, depth := slot, len(s.names)
-		for ; depth > 0 && at != 0 && s.named[at] == s.names[depth-1]; depth-- {
-			at = s.parents[at]
-		}
-		if depth == 0 && at == 0 {
-			s.top = slot
-			s.member[slot] = inside
-			return true
-		}
-	}
-	if len(s.names) == 0 && len(s.member) > 0 {
-		s.member[0] = inside
-		return true
-	}
-	return false
-}
-
-// has reports whether the record in a slot is selected.
-func (s *selection) has(slot uint32) bool {
-	if !s.below || s.member[slot] != 0 {
-		return s.member[slot] == inside
-	}
-	at := slot
-	for s.member[at] == 0 && at != 0 {
-		at = s.parents[at]
-	}
-	result := s.member[at]
-	if result == 0 {
-		result = outside
-	}
-	for at = slot; s.member[at] == 0; at = s.parents[at] {
-		s.member[at] = result
-		if at == 0 {
-			break
-		}
-	}
-	return result == inside
-}
-
-// path returns the path of a slot in the selected subtree, whose root has the path top.
-func (s *selection) path(slot uint32, top string) string {
-	var names []string
-	for ; slot != s.top; slot = s.parents[slot] {
-		names = append(names, s.named[slot])
-	}
-	slices.Reverse(names)
-	return path.Join(top, path.Join(names...))
+	return nil
 }

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
@@ -32,10 +32,15 @@ type Source struct {
 	Tree *tree.Shared
 }
 
+func (s Source) place(fsys disk.FS) archive.Place {
+	return archive.Place{FS: fsys, Backups: s.Archive, Store: s.Store, Upto: s.Upto, Tree: s.Tree, Keys: s.Keys}
+}
+
 // reader iterates over the available history.
 type reader struct {
 	Source
 	ctx     context.Context //nolint:containedctx // it is the life of one answer
+	local   disk.FS         // FS before Archive was mounted
 	line    *lineage.History
 	starts  []messages.Zxid // the positions at which a visit can start cheaply, ascending from 0
 	release func()
@@ -49,13 +54,14 @@ func (s Source) open(ctx context.Context, at messages.Zxid) (*reader, error) {
 	if at > s.Upto {
 		return nil, fmt.Errorf("transaction %v has not been applied yet: this server is at %v", at, s.Upto)
 	}
-	r := &reader{Source: s, ctx: ctx, release: lineage.Hold(s.Store, s.Archive)}
+	r := &reader{Source: s, ctx: ctx, local: s.FS, release: lineage.Hold(s.Store, s.Archive)}
 	r.FS = bucket.MountForReading(ctx, s.FS, s.Archive)
 	o := lineage.Options{FS: r.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree, Keys: s.Keys}
 	var err error
 	if r.line, err = lineage.Open(o); bucket.Failure(r.FS) != nil && ctx.Err() == nil {
 		r.unavailable = []string{"only this server's own files were read: " + err.Error()}
 		r.FS, o.FS, o.Dir = s.FS, s.FS, ""
+		r.Archive = ""
 		r.line, err = lineage.Open(o)
 	}
 	if err == nil {
@@ -177,6 +183,19 @@ func (r *reader) skip(log *lineage.Cursor, v visitor, first bool) error {
 	return v.snapshot(*b, first)
 }
 
+// selectIn finds the records of a subtree in a snapshot.
+func (r *reader) selectIn(b lineage.Base, path string) (*tree.Selection, error) {
+	place := r.place(r.FS)
+	claim := place.Claim()
+	defer claim.Release()
+	var paced tree.RecordScan = func(add func(kind byte, record []byte) error) error {
+		return place.Scan(r.ctx, &b)(func(kind byte, record []byte) error {
+			return cmp.Or(r.pace.rest(r.ctx, len(record)), add(kind, record))
+		})
+	}
+	return paced.Select(claim.Reserve, path)
+}
+
 // pace leaves disk and CPU time for the server by pausing for as long as the preceding read took. A pause is capped at maxPause,
 // because reading is already slow on a busy machine.
 type pace struct {
@@ -205,69 +224,4 @@ func (p *pace) rest(ctx context.Context, bytes int) error {
 	}
 	p.bytes, p.began = 0, time.Time{}
 	return nil
-}
-
-// ErrNoValue indicates that a node did not exist at the requested point in history.
-var ErrNoValue = errors.New("the node did not exist")
-
-// Value returns the exact data that a node had right after a transaction.
-func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte, error) {
-	r, err := s.open(ctx, at)
-	if err != nil {
-		return nil, err
-	}
-	defer r.release()
-	n, err := r.nodeAt(path, at)
-	return n.Data, err
-}
-
-// nodeAt returns the Data and the Mzxid that a node had right after a transaction.
-func (r *reader) nodeAt(path string, at messages.Zxid) (Node, error) {
-	var nodes []Node // empty if the node does not exist
-	var missing *gap // the last gap before the requested zxid
-	known := false
-	v := visitor{
-		after: slices.Max(r.startsBefore(at)), upto: at, timeout: lineage.LogTimeout,
-		gap: func(g gap) { known, nodes, missing = false, nil, &g },
-		snapshot: func(f lineage.Base, _ bool) (err error) {
-			known = true
-			nodes, err = r.snapshotNodes(f, path, false)
-			return err
-		},
-		txn: func(t *txn) error {
-			eachChange(t, func(c Change, data []byte) {
-				if c.Path == path && c.Change == Deleted {
-					known, nodes = true, nil
-				} else if c.Path == path && c.Change != ChangedACL {
-					known, nodes = true, []Node{{Data: bytes.Clone(data), Mzxid: c.Zxid}}
-				}
-			})
-			return nil
-		},
-	}
-	_, err := r.visit(v)
-	if err == nil && !known && v.after != 0 { // the node was last changed in an earlier segment
-		nodes, v.after = r.newestNodes(at, path, false)
-		known, missing, v.timeout = v.after != 0, nil, 0
-		_, err = r.visit(v)
-	}
-	// Without a change in the log, any snapshot with an old enough version has the value. One from before a gap may be outdated.
-	for _, f := range r.line.Bases {
-		if err == nil && !known && (missing == nil || f.Zxid > missing.after) {
-			nodes, err = r.snapshotNodes(f, path, false)
-			known = len(nodes) > 0 && nodes[0].Mzxid <= at
-		}
-	}
-	switch {
-	case err != nil:
-		return Node{}, err
-	case !known && missing != nil && missing.after == 0 && !missing.unlogged && at <= missing.upto:
-		first, _ := r.firstAfter(0)
-		return Node{}, fmt.Errorf("%w: %s at %v; this server's log starts at %v", ErrNoValue, path, at, first)
-	case !known && missing != nil && (missing.after != 0 || missing.unlogged):
-		return Node{}, fmt.Errorf("the value of %s at %v is unknown: %v", path, at, missing)
-	case !known || len(nodes) == 0:
-		return Node{}, fmt.Errorf("%w: %s at %v", ErrNoValue, path, at)
-	}
-	return nodes[0], nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -89,6 +90,21 @@ func (t *Tail) read(ctx context.Context, log *tailReader, zxid messages.Zxid) ([
 		}
 	}
 	return nil, ctx.Err()
+}
+
+// changesOf decodes a log record. The result shares no memory with the record.
+func changesOf(record []byte) (changes []Change, err error) {
+	t := txn{}
+	if t.TxnHeader, t.Body, err = messages.ViewTxn(record); err != nil {
+		return nil, err
+	}
+	t.Seen = t.Made()
+	eachChange(&t, func(c Change, data []byte) {
+		c.Path = strings.Clone(c.Path)
+		c.complete(data)
+		changes = append(changes, c)
+	})
+	return changes, nil
 }
 
 // markIndex returns the number of marks before a zxid.

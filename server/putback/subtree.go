@@ -1,8 +1,6 @@
 package putback
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,33 +10,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/history"
 	"github.com/troupekeeper/troupe/server/restore/preview"
+	"github.com/troupekeeper/troupe/server/subtree"
 )
-
-// Difference counts the differences between a subtree and its backup, which are the changes that a restore would make or has made.
-type Difference struct {
-	Path    string `json:"path"`
-	Added   int64  `json:"added"`
-	Changed int64  `json:"changed"`
-	Deleted int64  `json:"deleted"`
-	// Kept counts nodes that are not in the backup but are kept anyway: ephemeral nodes, roots of users' subtrees, and their ancestors.
-	Kept  int64 `json:"kept"`
-	Bytes int64 `json:"bytes"` // size of the added and changed data
-	// Subtrees lists up to MostSubtrees child subtrees that differ, those with the most differences first.
-	Subtrees []Difference `json:"subtrees,omitempty"`
-	// Details is set only by Compare, and only for the whole subtree.
-	Details *preview.Details `json:"details,omitempty"`
-	// ExceededQuotas lists the paths whose hard quota is too small for the restored nodes. It is set like Details.
-	ExceededQuotas []string `json:"exceeded_quotas,omitempty"`
-	// OtherUsers lists the users that the restored ACLs admit to a subtree that they do not own, as "scheme:name".
-	OtherUsers []string `json:"other_users,omitempty"`
-}
-
-// MostSubtrees is the maximum length of Difference.Subtrees.
-const MostSubtrees = 50
-
-func (d *Difference) total() int64 { return d.Added + d.Changed + d.Deleted }
 
 // ErrNotInBackup indicates that a path cannot be restored because the backup does not contain it.
 var ErrNotInBackup = errors.New("the backup has no such node")
@@ -51,35 +25,17 @@ var ErrNotInBackup = errors.New("the backup has no such node")
 // recreated since the backup gets its old creation time if it has no children.
 func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tree, progress func(Difference)) (Difference, error) {
 	total := newCounter(path)
-	for range maxPasses {
-		guards, err := t.await(ctx)
-		if err != nil {
-			return total.result(), err
-		}
-		r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), guards: guards, others: &total.sum.OtherUsers}
-		r.w = &writer{ctx: ctx, c: t.Client, done: func(path string, bytes int) {
-			total.add(path, r.doing[path], int64(bytes))
-			delete(r.doing, path)
-			if progress != nil {
-				progress(total.sum)
-			}
-		}}
-		r.doing = map[string]kind{}
-		if err := r.run(path); err != nil {
-			return total.result(), err
-		}
-		total.sum.Kept = r.counter.sum.Kept
-		if !r.w.needsRetry {
-			return total.result(), nil
-		}
-	}
-	return total.result(), fmt.Errorf("clients keep changing %s, so part of it may differ from the backup; try again", path)
+	err := t.repeat(ctx, path, func(p *pass, guards bool) error {
+		total.resetKept() // each pass counts them again
+		r := &restorer{Target: t, ctx: ctx, backup: backup, counter: total, pass: p, guards: guards, progress: progress}
+		return r.run(path)
+	})
+	return total.result(), err
 }
 
 // Compare returns the changes that RestoreSubtree would make. It uses only t.Read.
 func Compare(ctx context.Context, t Target, path string, backup *tree.Tree) (Difference, error) {
 	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), growth: map[string]growth{}, exceeded: map[string]bool{}}
-	r.others = &r.counter.sum.OtherUsers
 	err := r.run(path)
 	d := r.counter.result()
 	d.Details = &r.details
@@ -87,194 +43,86 @@ func Compare(ctx context.Context, t Target, path string, backup *tree.Tree) (Dif
 	return d, err
 }
 
-// kind is the action taken on a node.
-type kind uint8
-
-const (
-	added kind = iota
-	changed
-	deleted
-	kept
-)
-
-// counter counts actions per subtree.
-type counter struct {
-	sum   Difference
-	parts map[string]*Difference
-}
-
-func newCounter(path string) *counter {
-	return &counter{sum: Difference{Path: path}, parts: map[string]*Difference{}}
-}
-
-func (c *counter) add(path string, k kind, bytes int64) {
-	part := messages.JoinPath(c.sum.Path, messages.Namespace(path[len(c.sum.Path):]))
-	if path == c.sum.Path {
-		part = path
-	}
-	if c.parts[part] == nil {
-		c.parts[part] = &Difference{Path: part}
-	}
-	for _, d := range []*Difference{&c.sum, c.parts[part]} {
-		d.Bytes += bytes
-		switch k {
-		case added:
-			d.Added++
-		case changed:
-			d.Changed++
-		case deleted:
-			d.Deleted++
-		case kept:
-			d.Kept++
-		}
-	}
-}
-
-func (c *counter) result() Difference {
-	out := c.sum
-	for _, path := range slices.Sorted(maps.Keys(c.parts)) {
-		out.Subtrees = append(out.Subtrees, *c.parts[path])
-	}
-	slices.SortStableFunc(out.Subtrees, func(a, b Difference) int { return cmp.Compare(b.total(), a.total()) })
-	out.Subtrees = out.Subtrees[:min(len(out.Subtrees), MostSubtrees)]
-	return out
-}
-
 // restorer makes one pass over a subtree.
 type restorer struct {
 	Target
 	owners   owners
-	others   *[]string       // Difference.OtherUsers
 	ctx      context.Context //nolint:containedctx // it is the life of one restore
 	backup   *tree.Tree
 	counter  *counter
-	w        *writer           // nil if the differences are only counted
-	details  preview.Details   // recorded only if w is nil
+	progress func(Difference)  // may be nil
+	pass     *pass             // nil if the differences are only counted
+	details  preview.Details   // recorded only if pass is nil
 	growth   map[string]growth // by the root of a quota; recorded like details
 	exceeded map[string]bool   // likewise
-	doing    map[string]kind
-	guards   bool // the leader prevents counters from decreasing
+	userRoot string            // the last root of a user's subtree that remove has kept
+	occupied string            // the last path at which an ephemeral node keeps out the backup's subtree
+	guards   bool              // the leader prevents counters from decreasing
 }
 
-func (r *restorer) run(path string) error {
-	r.owners = ownersInBackup(r.backup)
-	if err := r.owners.readCurrent(&r.Target); err != nil {
+func (r *restorer) run(path string) (err error) {
+	if r.owners, err = r.readOwners(r.backup); err != nil {
 		return err
 	}
 	if !messages.ValidPath(path) || messages.HasPathPrefix(path, messages.SystemPath) {
 		return fmt.Errorf("%s cannot be restored as a subtree", path)
 	}
-	if n, ok := r.backup.LookupString(path); !ok || n.Owner().IsEphemeral() {
+	if _, ok := preview.Persistent(r.backup, path); !ok {
 		return fmt.Errorf("%s: %w; nothing was changed", path, ErrNotInBackup)
 	}
-	if path != messages.RootPath {
-		if up, err := r.lookup(messages.ParentPath(path)); err != nil || !up.exists {
-			return errors.Join(err, fmt.Errorf("%s: %w: restore %s instead", path, ErrParentMissing, messages.ParentPath(path)))
-		}
+	if up, err := r.lookup(messages.ParentPath(path)); err != nil || !up.exists {
+		return errors.Join(err, fmt.Errorf("%s: %w: restore %s instead", path, subtree.ErrParentMissing, messages.ParentPath(path)))
 	}
-	if err := r.deleteSurplus(path); err != nil {
+	if err := preview.Surplus(r.Read, r.backup, path, r.remove); err != nil {
 		return err
 	}
-	if r.w != nil { // finish the deletes first, because only a childless node can be replaced
-		if err := r.w.flush(); err != nil {
+	if r.pass != nil { // finish the deletes first, because only a childless node can be replaced
+		if err := r.pass.End(r.ctx, nil); err != nil {
 			return err
 		}
 	}
-	if err := r.restore(path); err != nil || r.w == nil {
-		return err
-	}
-	return r.w.flush()
+	return eachStored(r.ctx, r.backup, path, r.restore)
 }
 
-// children returns the names of a live node's children and whether each one is ephemeral.
-func (r *restorer) children(path string) (names []string, ephemeral []bool, err error) {
-	if err = r.ctx.Err(); err != nil {
-		return nil, nil, err
-	}
-	err = r.Read(func(t *tree.Tree) {
-		n, ok := t.LookupString(path)
-		if !ok {
-			return
+// remove deletes nodes that are not in the backup, except for ephemeral nodes, the roots of users' subtrees, and their ancestors.
+func (r *restorer) remove(extras []preview.Extra) error {
+	for _, extra := range extras {
+		path := extra.Path
+		if _, owned := r.owners.now[path]; owned {
+			r.userRoot = path
 		}
-		names = n.AppendChildren(nil)
-		for _, name := range names {
-			child, _ := t.LookupString(messages.JoinPath(path, name))
-			ephemeral = append(ephemeral, child.Owner().IsEphemeral())
-		}
-	})
-	return names, ephemeral, err
-}
-
-// deleteSurplus deletes the descendants of path that are not in the backup.
-func (r *restorer) deleteSurplus(path string) error {
-	names, ephemeral, err := r.children(path)
-	if err != nil {
-		return err
-	}
-	for i, name := range names {
-		child := messages.JoinPath(path, name)
-		then, had := r.backup.LookupString(child)
 		switch {
-		case child == messages.SystemPath:
-		case ephemeral[i]:
-			r.counter.add(child, kept, 0)
-		case had && !then.Owner().IsEphemeral():
-			err = r.deleteSurplus(child)
+		case messages.HasPathPrefix(path, messages.SystemPath):
+		case extra.InUse, messages.HasPathPrefix(r.userRoot, path):
+			r.counter.add(path, kept, 0)
+		case r.pass != nil:
+			if err := r.pass.delete(r.ctx, path, func() { r.count(path, deleted, 0) }); err != nil {
+				return err
+			}
 		default:
-			_, err = r.remove(child)
-		}
-		if err != nil {
-			return err
+			now, err := r.lookup(path)
+			if err != nil {
+				return err
+			}
+			r.details.Delete(path, now.Data)
+			r.grow(path, -1, -len(now.Data))
+			r.count(path, deleted, 0)
 		}
 	}
-	return nil
+	return r.ctx.Err()
 }
 
-// remove deletes a subtree, except for ephemeral nodes, the roots of users' subtrees, and their ancestors.
-func (r *restorer) remove(path string) (stays bool, err error) {
-	names, ephemeral, err := r.children(path)
-	for i, name := range names {
-		child, left := messages.JoinPath(path, name), true
-		if ephemeral[i] {
-			r.counter.add(child, kept, 0)
-		} else if left, err = r.remove(child); err != nil {
-			return true, err
-		}
-		stays = stays || left
-	}
-	if _, owned := r.owners.now[path]; err != nil || stays || owned {
-		r.counter.add(path, kept, 0)
-		return true, err
-	}
-	if r.w == nil {
-		now, err := r.lookup(path)
-		if err != nil {
-			return true, err
-		}
-		r.details.Delete(path, now.Data)
-		r.grow(path, -1, -len(now.Data))
-	}
-	return false, r.do(path, deleted, 0, func() error { return r.w.delete(path) })
-}
-
-// do counts an action and, unless this is only a comparison, performs it.
-func (r *restorer) do(path string, k kind, bytes int, send func() error) error {
+func (r *restorer) count(path string, k kind, bytes int) {
 	r.counter.add(path, k, int64(bytes))
-	if r.w == nil {
-		return nil
+	if r.progress != nil {
+		r.progress(r.counter.sum)
 	}
-	r.doing[path] = k
-	return send()
 }
 
-// restore writes a node from the backup if it differs, and then does the same for its descendants.
-func (r *restorer) restore(path string) error {
-	if err := r.ctx.Err(); err != nil {
-		return err
-	}
-	n, _ := r.backup.LookupString(path)
-	then := nodeOf(n, path)
-	if then.Owner.IsEphemeral() || path == messages.SystemPath {
+// restore writes a node from the backup if it differs.
+func (r *restorer) restore(then *node) error {
+	path := then.Path
+	if r.occupied != "" && messages.HasPathPrefix(path, r.occupied) {
 		return nil
 	}
 	now, err := r.lookup(path)
@@ -282,70 +130,70 @@ func (r *restorer) restore(path string) error {
 		return err
 	}
 	if now.exists && now.Owner.IsEphemeral() {
-		r.counter.add(path, kept, 0)
+		r.occupied = path
+		if path == r.counter.sum.Path { // remove has counted the others
+			r.counter.add(path, kept, 0)
+		}
 		return nil
 	}
-	protected := path == messages.RootPath || r.owners.now.At(path).Overrules(r.owners.then().At(path), then.ACL)
+	protected := path == messages.RootPath || r.owners.now.At(path).Overrules(r.owners.then.At(path), then.ACL)
 	if protected && now.exists && !slices.Equal(then.ACL, now.ACL) {
 		then.ACL = now.ACL // a restore opens neither / nor a node in the subtree of a user
-	} else if !slices.Equal(then.ACL, now.ACL) || r.owners.then().At(path).User != "" { // only a record can overrule a current ACL
-		then.ACL = r.owners.acl(&then, path)
+	} else if !slices.Equal(then.ACL, now.ACL) || r.owners.then.At(path).User != "" { // only a record can overrule a current ACL
+		then.ACL = r.owners.acl(then, path)
 	}
 	if !slices.Equal(then.ACL, now.ACL) {
-		*r.others = r.owners.appendOthers(*r.others, path, then.ACL)
+		r.counter.sum.OtherUsers = r.owners.appendOthers(r.counter.sum.OtherUsers, path, then.ACL)
 	}
-	if mode, differs := modeFor(&now, &then); differs {
-		if err := r.put(&now, &then, mode); err != nil {
-			return err
-		}
-	}
-	names := n.AppendChildren(nil)
-	slices.Sort(names)
-	for _, name := range names {
-		if err := r.restore(messages.JoinPath(path, name)); err != nil {
-			return err
-		}
+	if mode, differs := modeFor(&now, then); differs {
+		return r.put(&now, then, mode)
 	}
 	return nil
 }
 
 // put writes a node that differs.
-func (r *restorer) put(now *live, then *history.Node, mode jute.PutMode) error {
+func (r *restorer) put(now *live, then *node, mode jute.PutMode) error {
+	k := changed
+	if !now.exists {
+		k = added
+	}
+	done := func() { r.count(then.Path, k, len(then.Data)) }
+	if r.pass == nil {
+		r.describe(now, then)
+		done()
+		return nil
+	}
 	reserve, err := r.reserve(r.backup.LastZxid(), now, then)
 	if err != nil {
 		return err
 	}
 	if now.exists && !r.guards { // a leader without guards does not notice writes between the lookup and the put
-		now.deletedCounters = now.deletedCounters.Max(countersOf(&now.Node).Plus(tree.UnknownWrites))
+		now.deletedCounters = now.deletedCounters.Max(now.Plus(tree.UnknownWrites))
 	}
-	k := changed
-	if !now.exists {
-		k = added
-	}
-	if r.w == nil && now.exists {
-		r.details.Change(then.Path, contentOf(&now.Node), contentOf(then))
+	return r.pass.put(r.ctx, request(then, now, then.Path, mode, reserve), done)
+}
+
+// describe records a put in the preview.
+func (r *restorer) describe(now *live, then *node) {
+	if now.exists {
+		r.details.Change(then.Path, now.Content, then.Content)
 		r.grow(then.Path, 0, len(then.Data)-len(now.Data))
-	} else if r.w == nil {
+	} else {
 		r.details.Add(then.Path, then.Data)
 		r.grow(then.Path, 1, len(then.Data))
 	}
-	return r.do(then.Path, k, len(then.Data), func() error { return r.w.put(request(then, now, then.Path, mode, reserve)) })
-}
-
-func contentOf(n *history.Node) preview.Content {
-	return preview.Content{Data: n.Data, ACL: n.ACL, Owner: n.Owner}
 }
 
 // modeFor reports whether a node differs from the backup and returns the put mode to use.
-func modeFor(now *live, then *history.Node) (mode jute.PutMode, differs bool) {
+func modeFor(now *live, then *node) (mode jute.PutMode, differs bool) {
 	switch {
 	case !now.exists:
 		return jute.PutNew, true
 	case now.children == 0 && then.Path != messages.RootPath && (now.Ctime != then.Ctime || now.Owner != then.Owner):
 		return jute.PutReplace, true
 	}
-	timely := now.Mtime == then.Mtime || now.Owner.TTL() > 0 && now.Mtime > then.Mtime // a put may have restarted its TTL
-	same := bytes.Equal(now.Data, then.Data) && (now.Data == nil) == (then.Data == nil) && slices.Equal(now.ACL, then.ACL) &&
-		timely && countersOf(&now.Node).Max(countersOf(then)) == countersOf(&now.Node)
-	return jute.PutChange, !same
+	timely := now.Mtime == then.Mtime || (now.Owner.TTL() > 0 && now.Mtime > then.Mtime) // a put may have restarted its TTL
+	wanted := then.Content
+	wanted.Owner = now.Owner // only a replacement can change it
+	return jute.PutChange, !now.Equal(wanted) || !timely || now.Max(then.Counters) != now.Counters
 }

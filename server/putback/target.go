@@ -11,7 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/restore/preview"
+	"github.com/troupekeeper/troupe/server/subtree"
 )
 
 // Target is the ensemble that nodes are restored into.
@@ -21,13 +22,46 @@ type Target struct {
 	// Read calls f with the tree of the server that the client is connected to, like tree.Shared.Read. It fails while the server is not
 	// serving.
 	Read func(f func(*tree.Tree)) error
-	// History is where Undelete looks up who owned the deleted nodes. If it is nil, a former owner may keep its entries, and is reported.
-	History *history.Source
+}
+
+// node is a node of the live tree or of an earlier state.
+type node struct {
+	preview.Content
+	tree.Counters
+	Path         string
+	Czxid, Mzxid messages.Zxid
+	Ctime, Mtime int64 // Unix milliseconds
+}
+
+// nodeOf converts a tree node. The result shares its data with the tree.
+func nodeOf(n tree.Node, path string) node {
+	s := n.Stat()
+	return node{
+		Content:  preview.Content{Data: messages.WithoutSecrets(path, n.Data()), ACL: n.ACL(), Owner: n.Owner()},
+		Counters: n.Counters(), Path: path, Czxid: s.Czxid, Mzxid: s.Mzxid, Ctime: s.Ctime, Mtime: s.Mtime,
+	}
+}
+
+// eachStored calls f for the persistent nodes of an earlier state at and below top, parents first. It skips /zookeeper below the root.
+func eachStored(ctx context.Context, state *tree.Tree, top string, f func(*node) error) error {
+	start, _ := state.LookupString(top)
+	for path, n := range start.Sorted {
+		if n.Owner().IsEphemeral() || (top == messages.RootPath && messages.HasPathPrefix(path, messages.SystemPath)) {
+			continue
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := f(new(nodeOf(n, path))); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // live is the current state of a node in the ensemble.
 type live struct {
-	history.Node
+	node
 	exists          bool
 	children        int
 	deletedCounters tree.Counters // upper bound on the counters of deleted nodes at this path
@@ -36,7 +70,7 @@ type live struct {
 func (t *Target) lookup(path string) (l live, err error) {
 	err = t.Read(func(now *tree.Tree) {
 		if n, ok := now.LookupString(path); ok {
-			l = live{Node: nodeOf(n, path), exists: true, children: n.NumChildren()}
+			l = live{node: nodeOf(n, path), exists: true, children: n.NumChildren()}
 			l.Data = bytes.Clone(l.Data)
 		}
 		l.deletedCounters = now.Deleted(path)
@@ -44,90 +78,38 @@ func (t *Target) lookup(path string) (l live, err error) {
 	return l, err
 }
 
-// nodeOf converts a tree node. The result shares its data with the tree.
-func nodeOf(n tree.Node, path string) history.Node {
-	s := n.Stat()
-	return history.Node{
-		Path: path, Data: n.Data(), ACL: n.ACL(), Owner: n.Owner(), Czxid: s.Czxid, Mzxid: s.Mzxid, Ctime: s.Ctime, Mtime: s.Mtime,
-		Version: s.Version, Aversion: s.Aversion, Creates: n.Creates(), ExcessCreates: n.Counters().ExcessCreates,
-	}
+// pass sends the requests of one pass over a subtree. They are not resent, because their counters may be outdated by then.
+type pass struct {
+	*subtree.Writer
+	needsRetry bool // a request conflicted or its reply was lost, so another pass is needed
 }
 
-// Several requests are in flight at once, so that a server far from its leader does not cost one round trip per node.
-const (
-	maxInFlight      = 256
-	maxInFlightBytes = 4 << 20
-)
-
-// writer sends requests and processes their replies in order.
-type writer struct {
-	ctx        context.Context //nolint:containedctx // it is the life of one restore
-	c          *client.Client
-	sent       []sent
-	bytes      int
-	done       func(path string, bytes int) // called for each successful request
-	needsRetry bool                         // a request conflicted or its reply was lost, so another pass is needed
-}
-
-type sent struct {
-	call  *client.Call
-	path  string
-	bytes int
-}
-
-func (w *writer) put(q *jute.PutRequest) error {
+// put sends a put. done is called if it succeeds.
+func (p *pass) put(ctx context.Context, q *jute.PutRequest, done func()) error {
 	q.Stored = true
-	return w.send(messages.OpPut, q.Path, len(q.Data), q)
+	return p.SendOnce(ctx, messages.OpPut, q.Path, q, len(q.Data), p.outcome(done))
 }
 
-func (w *writer) delete(path string) error {
-	return w.send(messages.OpDelete, path, 0, &jute.PathVersion{Path: path, Version: -1})
+// delete sends a delete. done is called if it succeeds.
+func (p *pass) delete(ctx context.Context, path string, done func()) error {
+	return p.SendOnce(ctx, messages.OpDelete, path, &jute.PathVersion{Path: path, Version: -1}, 0, p.outcome(done))
 }
 
-func (w *writer) send(op messages.OpCode, path string, bytes int, r client.Record) error {
-	for len(w.sent) >= maxInFlight || w.bytes > maxInFlightBytes {
-		if err := w.take(); err != nil {
+func (p *pass) outcome(done func()) func(error) error {
+	return func(err error) error {
+		switch {
+		case err == nil:
+			done()
+		case errors.Is(err, messages.ErrNodeExists), errors.Is(err, messages.ErrNoNode), errors.Is(err, messages.ErrNotEmpty),
+			errors.Is(err, client.ErrConnectionLoss):
+			p.needsRetry = true // other clients may be changing the subtree
+		case errors.Is(err, messages.ErrUnimplemented):
+			return client.ErrNoPut
+		default:
 			return err
 		}
-	}
-	w.sent = append(w.sent, sent{w.c.Send(op, r), path, bytes})
-	w.bytes += bytes
-	return nil
-}
-
-// flush waits for all replies.
-func (w *writer) flush() error {
-	for len(w.sent) > 0 {
-		if err := w.take(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// take waits for the oldest outstanding reply.
-func (w *writer) take() error {
-	s := w.sent[0]
-	err := s.call.Wait(w.ctx)
-	if w.ctx.Err() != nil {
-		return w.ctx.Err()
-	}
-	w.sent = w.sent[1:]
-	w.bytes -= s.bytes
-	switch {
-	case err == nil:
-		w.done(s.path, s.bytes)
 		return nil
-	case errors.Is(err, messages.ErrNodeExists), errors.Is(err, messages.ErrNoNode), errors.Is(err, messages.ErrNotEmpty),
-		errors.Is(err, client.ErrConnectionLoss):
-		w.needsRetry = true // other clients may be changing the subtree
-		return nil
-	case errors.Is(err, messages.ErrUnimplemented):
-		return client.ErrNoPut
-	case s.call.Rejection != nil:
-		return fmt.Errorf("%s: %w (%w)", s.path, err, s.call.Rejection)
 	}
-	return fmt.Errorf("%s: %w", s.path, err)
 }
 
 // syncTimeout is how long a server may take to serve again, for example after a leader change.
@@ -162,12 +144,23 @@ func (t *Target) await(ctx context.Context) (guards bool, err error) {
 // left as they are.
 const maxPasses = 5
 
-func countersOf(n *history.Node) tree.Counters {
-	return tree.Counters{Version: n.Version, Aversion: n.Aversion, Creates: n.Creates, ExcessCreates: n.ExcessCreates}
+// repeat runs passes over the subtree at path until one has no conflicts. guards is the result of await.
+func (t *Target) repeat(ctx context.Context, path string, run func(p *pass, guards bool) error) error {
+	for range maxPasses {
+		guards, err := t.await(ctx)
+		if err != nil {
+			return err
+		}
+		p := &pass{Writer: subtree.NewWriter(t.Client)}
+		if err := p.End(ctx, run(p, guards)); err != nil || !p.needsRetry {
+			return err
+		}
+	}
+	return fmt.Errorf("clients keep changing %s, so part of it may not have been restored; try again", path)
 }
 
 // reserve returns the safety margin to add to the counters that a node had at the given zxid; see tree.Tree.Reserve.
-func (t *Target) reserve(source messages.Zxid, now *live, then *history.Node) (reserve int32, err error) {
+func (t *Target) reserve(source messages.Zxid, now *live, then *node) (reserve int32, err error) {
 	err = t.Read(func(t *tree.Tree) { reserve = t.Reserve(source, now.exists && now.Czxid == then.Czxid) })
 	return reserve, err
 }
@@ -175,10 +168,10 @@ func (t *Target) reserve(source messages.Zxid, now *live, then *history.Node) (r
 // request returns a put that gives a node its former data, ACL and timestamps. The counters are set above the node's former values, its
 // current values, and its values at deletion. The leader raises them further if it knows of higher values; a leader of an earlier
 // release uses them unchanged.
-func request(then *history.Node, now *live, path string, mode jute.PutMode, reserve int32) *jute.PutRequest {
-	seen := countersOf(then).Plus(reserve).Max(now.deletedCounters).Max(countersOf(&now.Node))
+func request(then *node, now *live, path string, mode jute.PutMode, reserve int32) *jute.PutRequest {
+	seen := then.Counters.Plus(reserve).Max(now.deletedCounters).Max(now.Counters)
 	next := seen.Above(now.children)
-	if mode == jute.PutChange && seen.Creates64() == countersOf(&now.Node).Creates64() && now.Czxid == then.Czxid {
+	if mode == jute.PutChange && seen.Creates64() == now.Creates64() && now.Czxid == then.Czxid {
 		next = next.WithCreates(seen.Creates64()) // the counter has never been reset
 	}
 	return &jute.PutRequest{

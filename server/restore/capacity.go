@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/memory"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -30,10 +31,10 @@ type capacity struct {
 // serveCapacity reports this member's capacity. The argument is the size of the tree, which earlier releases do not send.
 func (s *Service) serveCapacity(_ context.Context, r *members.Request, answer io.Writer) (err error) {
 	var need int64
-	if r.Read(&need) != nil || need == 0 || memoryForTree() < need {
+	if r.Read(&need) != nil || need == 0 || memory.ForTree() < need {
 		runtime.GC()
 	}
-	c := capacity{Dir: s.o.Store.Dir().SnapshotDir, Memory: memoryForTree()}
+	c := capacity{Dir: s.o.Store.Dir().SnapshotDir, Memory: memory.ForTree()}
 	if c.Disk, err = s.o.FS.Free(c.Dir); err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -50,9 +49,6 @@ const maxSubtrees = 20
 // maxCountedPaths limits the number of paths for which changes are counted separately.
 const maxCountedPaths = 1000
 
-// visitsPerLock is the number of nodes visited per read lock on the live tree. Writes wait while the lock is held.
-const visitsPerLock = 256
-
 // compare returns the differences between the live tree and a backup. Writes continue during the comparison.
 func compare(live *tree.Shared, backup *tree.Tree, origin UserOrigin) Changes {
 	c := comparison{live: live, backup: backup, by: map[string]*Counts{}, parts: 2}
@@ -61,9 +57,7 @@ func compare(live *tree.Shared, backup *tree.Tree, origin UserOrigin) Changes {
 	}
 	sessions := 0
 	live.Read(func(t *tree.Tree) { sessions = t.SessionCount() })
-	root, _ := backup.LookupString(messages.RootPath)
-	c.walk(messages.RootPath, root)
-	c.flush()
+	c.walk()
 	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Users: origin, Details: &c.details}
 	for _, s := range out.Subtrees {
 		out.add(s.Counts)
@@ -71,35 +65,48 @@ func compare(live *tree.Shared, backup *tree.Tree, origin UserOrigin) Changes {
 	return out
 }
 
-// comparison runs while the server holds two trees, so it keeps little more than the names of the nodes that only the live tree has.
+// comparison runs while the server holds two trees, so it keeps only what it reports.
 type comparison struct {
-	live     *tree.Shared
-	backup   *tree.Tree
-	kept     []string
-	by       map[string]*Counts // keyed by path prefix
-	parts    int                // number of path components in a key
-	batch    []string           // paths in the backup that have not been visited yet
-	liveOnly []siblings         // a stack of the nodes that the backup lacks and that have not been visited yet
-	details  preview.Details
+	live    *tree.Shared
+	backup  *tree.Tree
+	kept    []string
+	by      map[string]*Counts // keyed by path prefix
+	parts   int                // number of path components in a key
+	batch   []string           // paths that have not been visited yet
+	details preview.Details
 }
 
-// siblings are some children of one node. Each name ends with a slash.
-type siblings struct {
-	parent string
-	names  []byte
+// walk visits the nodes that only the live tree has, and those of the backup.
+func (c *comparison) walk() {
+	read := func(f func(*tree.Tree)) error {
+		c.live.Read(f)
+		return nil
+	}
+	_ = preview.Surplus(read, c.backup, messages.RootPath, func(extras []preview.Extra) error { // neither function fails
+		for _, extra := range extras {
+			if _, stored := preview.Persistent(c.backup, extra.Path); !stored {
+				c.enqueue(extra.Path)
+			}
+		}
+		return nil
+	})
+	root, _ := c.backup.LookupString(messages.RootPath)
+	for path, n := range root.Sorted {
+		if !n.Owner().IsEphemeral() {
+			c.enqueue(path)
+		}
+	}
+	c.flush()
 }
 
-// walk visits a node of the backup and its descendants.
-func (c *comparison) walk(path string, n tree.Node) {
-	if c.batch = append(c.batch, path); len(c.batch) == visitsPerLock {
+func (c *comparison) enqueue(path string) {
+	c.batch = append(c.batch, path)
+	if len(c.batch) == preview.VisitsPerLock {
 		c.flush()
 	}
-	for child := range n.Children {
-		c.walk(messages.JoinPath(path, string(child.Name())), child)
-	}
 }
 
-// flush visits the batch, and the nodes below it that only the live tree has.
+// flush visits the batch.
 func (c *comparison) flush() {
 	c.live.Read(func(t *tree.Tree) {
 		for _, path := range c.batch {
@@ -107,24 +114,6 @@ func (c *comparison) flush() {
 		}
 	})
 	c.batch = c.batch[:0]
-	for len(c.liveOnly) > 0 {
-		c.live.Read(func(t *tree.Tree) {
-			for n := 0; n < visitsPerLock && len(c.liveOnly) > 0; n++ {
-				c.visit(t, c.nextLiveOnly())
-			}
-		})
-	}
-}
-
-func (c *comparison) nextLiveOnly() string {
-	last := len(c.liveOnly) - 1
-	s := &c.liveOnly[last]
-	name, rest, _ := bytes.Cut(s.names, []byte("/"))
-	path := messages.JoinPath(s.parent, string(name))
-	if s.names = rest; len(rest) == 0 {
-		c.liveOnly = slices.Delete(c.liveOnly, last, last+1)
-	}
-	return path
 }
 
 func (c *comparison) visit(live *tree.Tree, path string) {
@@ -134,8 +123,8 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	if messages.HasPathPrefix(path, messages.UsersPath) && protection.StoredUsers(c.backup) == nil && protection.StoredUsers(live) != nil {
 		return // a backup without users keeps the current ones
 	}
-	now, isNow := persistentNode(live, path)
-	then, wasThen := persistentNode(c.backup, path)
+	now, isNow := preview.Persistent(live, path)
+	then, wasThen := preview.Persistent(c.backup, path)
 	switch {
 	case isNow && wasThen:
 		if !same(now, then) {
@@ -153,26 +142,6 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 		c.at(path).Added++
 		c.details.Add(path, contentOf(path, then).Data)
 	}
-	if !isNow || now.NumChildren() == 0 {
-		return
-	}
-	var names []byte
-	prefix := []byte(strings.TrimSuffix(path, "/") + "/")
-	prefix = slices.Grow(prefix, 256) // most names are then appended in place
-	now.EachChild(func(name []byte) {
-		if _, known := c.backup.Lookup(append(prefix, name...)); !known {
-			names = append(append(names, name...), '/')
-		}
-	})
-	if names != nil {
-		c.liveOnly = append(c.liveOnly, siblings{path, names})
-	}
-}
-
-// persistentNode looks up a node that is not ephemeral.
-func persistentNode(t *tree.Tree, path string) (tree.Node, bool) {
-	n, ok := t.LookupString(path)
-	return n, ok && !n.Owner().IsEphemeral()
 }
 
 func contentOf(path string, n tree.Node) preview.Content {
@@ -182,8 +151,10 @@ func contentOf(path string, n tree.Node) preview.Content {
 // same compares the fields that a restore brings back. It ignores counters and zxids, which a restore advances.
 func same(a, b tree.Node) bool {
 	x, y := a.Stat(), b.Stat()
-	return x.Ctime == y.Ctime && x.Mtime == y.Mtime && a.Owner() == b.Owner() && slices.Equal(a.ACL(), b.ACL()) &&
-		bytes.Equal(a.Data(), b.Data()) && (a.Data() == nil) == (b.Data() == nil)
+	content := func(n tree.Node) preview.Content {
+		return preview.Content{Data: n.Data(), ACL: n.ACL(), Owner: n.Owner()}
+	}
+	return x.Ctime == y.Ctime && x.Mtime == y.Mtime && content(a).Equal(content(b))
 }
 
 func (c *comparison) at(path string) *Counts {

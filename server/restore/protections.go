@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/internal/protection"
+	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
 var (
@@ -75,7 +76,7 @@ type subtreeKeeper struct {
 
 // keep closes a subtree. If the backup lacks it, its root is kept without data, because the owner may not be allowed to create it again.
 func (k *subtreeKeeper) keep(root string) {
-	if n, ok := persistentNode(k.restored, root); ok {
+	if n, ok := preview.Persistent(k.restored, root); ok {
 		k.close(root, n, nil, policy.SoleUser(n.ACL()))
 	} else {
 		k.create(root)
@@ -84,7 +85,7 @@ func (k *subtreeKeeper) keep(root string) {
 
 // create adds a node and its missing ancestors with their current ACLs, if the live tree has it.
 func (k *subtreeKeeper) create(path string) {
-	if _, ok := persistentNode(k.restored, path); ok {
+	if _, ok := preview.Persistent(k.restored, path); ok {
 		return
 	}
 	if acl, createdMs, exists := k.current(path); exists {
@@ -127,7 +128,7 @@ func (k *subtreeKeeper) acl(path string, saved, parent []messages.ACL, soleUser 
 // current returns the ACL and the creation time of a persistent node in the live tree.
 func (k *subtreeKeeper) current(path string) (acl []messages.ACL, createdMs int64, exists bool) {
 	k.live.Read(func(t *tree.Tree) {
-		if n, ok := persistentNode(t, path); ok {
+		if n, ok := preview.Persistent(t, path); ok {
 			acl = n.ACL()
 			createdMs = n.Stat().Ctime
 			exists = true

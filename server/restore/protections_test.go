@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/internal/protection"
+	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
 // store adds a table of the user store to a tree.
@@ -78,7 +79,7 @@ func TestRootsOfSubtreesOutliveARestore(t *testing.T) {
 	store(t, live, messages.SubtreesPath, users.Subtrees{"/apps/red": {User: "red"}, "/blue": {User: "blue"}, "/deleted": {User: "green"}})
 	mustKeep(t, backup, live)
 	for path, want := range map[string]bool{"/apps/red": true, "/blue": true, "/apps/red/later": false, "/deleted": false} {
-		if _, got := persistentNode(backup, path); got != want {
+		if _, got := preview.Persistent(backup, path); got != want {
 			t.Errorf("%s exists: %v", path, got)
 		}
 	}

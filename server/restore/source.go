@@ -58,7 +58,7 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, be
 	if err := begin(PhaseVerify); err != nil {
 		return nil, err
 	}
-	restored, info, err := LoadUpload(s.o.FS, received)
+	restored, info, err := LoadUpload(ctx, s.o.FS, received, "")
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) 
 	place := archive.Place{FS: s.o.FS, Backups: s.o.Archive, Store: s.o.Store, Upto: view.LastZxid(), Tree: view.Tree, Keys: s.o.Keys}
 	state, err := archive.TreeAt(ctx, place, when, nil)
 	if err != nil {
-		return nil, problem(http.StatusNotFound, err)
+		return nil, BuildError(http.StatusNotFound, err)
 	}
 	return &source{tree: state.Tree, info: file.Of(state.Tree.Summary(), when.Time, s.o.Release, "")}, nil
 }

@@ -62,7 +62,7 @@ func CompareACL(ctx context.Context, p Place, acl []messages.ACL, each func(path
 // SetACL sets the same ACL on all nodes that CompareACL listed, and returns how many it changed. A node that cannot be changed does not
 // stop the others.
 func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.ACL, o ACLOptions) (changed int64, err error) {
-	w := writer{c: c}
+	w := Writer{c: c}
 	for i, path := range r.paths {
 		s := &write{path: path, op: messages.OpSetACL, record: &jute.SetACLRequest{Path: c.ServerPath(path), ACL: acl, Version: o.Version}}
 		var stat messages.Stat // filled in by s.settled if the reply was lost
@@ -94,11 +94,11 @@ func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.AC
 			return nil
 		}
 		if err := w.send(ctx, s); err != nil {
-			err = w.end(ctx, err)
+			err = w.End(ctx, err)
 			return changed, err
 		}
 	}
-	err = w.end(ctx, nil)
+	err = w.End(ctx, nil)
 	return changed, err
 }
 

@@ -46,7 +46,7 @@ var ErrMasked = errors.New("the source's ACLs have no password hashes because th
 type applier struct {
 	*Plan
 	o      ApplyOptions
-	w      writer
+	w      Writer
 	result Applied
 	guards bool // see supportsGuards
 	// missing maps a node's relative path to the difference between its count of created children at the source and at the destination.
@@ -58,7 +58,7 @@ type applier struct {
 // changed since Compare. To resume after an interruption, call Compare again; identical nodes are skipped.
 func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
 	a := &applier{
-		Plan: p, o: o, w: writer{c: p.to.Client}, result: Applied{Path: p.Path}, missing: map[string]int64{}, wanted: map[string]int64{},
+		Plan: p, o: o, w: Writer{c: p.to.Client}, result: Applied{Path: p.Path}, missing: map[string]int64{}, wanted: map[string]int64{},
 	}
 	if p.Masked > 0 {
 		return a.result, ErrMasked
@@ -73,7 +73,7 @@ func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
 		}
 	}
 	err := p.source.Nodes(ctx, func(n *Node) error { return a.node(ctx, n) })
-	err = a.w.end(ctx, err)
+	err = a.w.End(ctx, err)
 	if err == nil && o.Delete {
 		err = a.deleteSurplus(ctx)
 	}
@@ -256,10 +256,10 @@ func (a *applier) deleteSurplus(ctx context.Context) error {
 		full, now := a.to.at(path), a.now[path]
 		g := jute.Guard{Czxid: now.czxid, Version: now.version, Aversion: now.aversion, Creates: int32(now.creates & math.MaxInt32)}
 		if err := a.w.deleteSame(ctx, full, g, a.guards, a.count(full, &a.result.Deleted, 0)); err != nil {
-			return a.w.end(ctx, err)
+			return a.w.End(ctx, err)
 		}
 	}
-	return a.w.end(ctx, nil)
+	return a.w.End(ctx, nil)
 }
 
 // raiseAll advances sequence counters so that sequential nodes continue with the source's numbers.

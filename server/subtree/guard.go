@@ -36,7 +36,7 @@ func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 
 // deleteSame deletes a node only if it matches a guard; otherwise the done callback receives ErrBadVersion. The argument guards is the
 // result of supportsGuards.
-func (w *writer) deleteSame(ctx context.Context, path string, g jute.Guard, guards bool, done func(error) error) error {
+func (w *Writer) deleteSame(ctx context.Context, path string, g jute.Guard, guards bool, done func(error) error) error {
 	if !guards {
 		if err := w.flush(ctx); err != nil {
 			return err

@@ -113,7 +113,7 @@ func (r *remover) run(ctx context.Context, to Source) (Deletion, error) {
 		return r.result, err
 	}
 	r.result.Nodes = int64(len(nodes))
-	w := writer{c: r.from.Client}
+	w := Writer{c: r.from.Client}
 	for _, n := range slices.Backward(nodes) {
 		path := r.from.at(n.path)
 		if path == messages.RootPath { // the root cannot be deleted
@@ -123,7 +123,7 @@ func (r *remover) run(ctx context.Context, to Source) (Deletion, error) {
 			break
 		}
 	}
-	err = w.end(ctx, err) // also updates the counts
+	err = w.End(ctx, err) // also updates the counts
 	return r.result, cmp.Or(err, r.failed)
 }
 

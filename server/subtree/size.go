@@ -60,8 +60,8 @@ func (p *Plan) CheckSize(ctx context.Context, overwrite bool) error {
 		}
 		return ignoreCode(err)
 	}
-	w := writer{c: p.to.Client}
-	return w.end(ctx, w.send(ctx, &write{
+	w := Writer{c: p.to.Client}
+	return w.End(ctx, w.send(ctx, &write{
 		path: largest.path, op: messages.OpExists, record: probe, done: done, settled: func(context.Context) bool { return false },
 	}))
 }

@@ -24,22 +24,31 @@ type write struct {
 	record client.Record
 	bytes  int // size of the data
 	// settled reports whether the node is already in the state that the write would produce. It is needed because a write whose reply was
-	// lost may have been executed. It also completes a write that a failed leader left half done.
+	// lost may have been executed. It also completes a write that a failed leader left half done. If it is nil, the write is not resent.
 	settled func(context.Context) bool
 	// done is called with the result. If it returns an error, the whole operation stops.
 	done func(error) error
 	call *client.Call
 }
 
-// writer sends requests and processes their replies in order. If the connection breaks, it resends the requests that got no reply.
-type writer struct {
+// Writer sends requests and processes their replies in order. If the connection breaks, it resends the requests that got no reply.
+type Writer struct {
 	c      *client.Client
 	sent   []*write
 	bytes  int
 	broken bool // a request was lost or throttled and is being resent, so later requests that depend on it may have failed
 }
 
-func (w *writer) send(ctx context.Context, r *write) error {
+// NewWriter returns a writer that uses c.
+func NewWriter(c *client.Client) *Writer { return &Writer{c: c} }
+
+// SendOnce sends a request with the given number of data bytes, and does not resend it. A later call of SendOnce or End passes the result
+// to done, and returns its error.
+func (w *Writer) SendOnce(ctx context.Context, op messages.OpCode, path string, r client.Record, bytes int, done func(error) error) error {
+	return w.send(ctx, &write{path: path, op: op, record: r, bytes: bytes, done: done})
+}
+
+func (w *Writer) send(ctx context.Context, r *write) error {
 	for len(w.sent) >= maxInFlight || w.bytes > maxInFlightBytes {
 		if err := w.take(ctx); err != nil {
 			return err
@@ -52,7 +61,7 @@ func (w *writer) send(ctx context.Context, r *write) error {
 }
 
 // flush waits for all replies.
-func (w *writer) flush(ctx context.Context) error {
+func (w *Writer) flush(ctx context.Context) error {
 	for len(w.sent) > 0 {
 		if err := w.take(ctx); err != nil {
 			return err
@@ -65,9 +74,9 @@ func (w *writer) flush(ctx context.Context) error {
 // drainTimeout is how long to wait for the replies to in-flight requests when the operation stops early.
 const drainTimeout = 3 * time.Second
 
-// end flushes the writer after the last request or after an error, and returns that error. The server still executes requests that are
+// End flushes the writer after the last request or after an error, and returns that error. The server still executes requests that are
 // already in flight, so their results are counted.
-func (w *writer) end(ctx context.Context, err error) error {
+func (w *Writer) End(ctx context.Context, err error) error {
 	if err == nil {
 		err = w.flush(ctx)
 	}
@@ -86,7 +95,7 @@ func (w *writer) end(ctx context.Context, err error) error {
 }
 
 // take waits for the oldest outstanding reply.
-func (w *writer) take(ctx context.Context) error {
+func (w *Writer) take(ctx context.Context) error {
 	r := w.sent[0]
 	err := r.call.Wait(ctx)
 	if ctx.Err() != nil {
@@ -98,7 +107,7 @@ func (w *writer) take(ctx context.Context) error {
 	w.broken = w.broken || lost
 	// A request may have overtaken one that it depends on: the node's parent may not exist yet, or its children may still exist.
 	early := errors.Is(err, messages.ErrNoNode) || errors.Is(err, messages.ErrNotEmpty)
-	if lost || w.broken && early {
+	if r.settled != nil && (lost || (w.broken && early)) {
 		err = w.resend(ctx, r)
 	}
 	if err != nil {
@@ -111,7 +120,7 @@ func (w *writer) take(ctx context.Context) error {
 const maxResends = 5
 
 // resend repeats a request that may already have been executed.
-func (w *writer) resend(ctx context.Context, r *write) error {
+func (w *Writer) resend(ctx context.Context, r *write) error {
 	var err error
 	for range maxResends {
 		if err := awaitServer(ctx, w.c); err != nil {

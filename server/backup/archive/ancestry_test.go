@@ -16,7 +16,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
-	"github.com/troupekeeper/troupe/server/history"
 	"github.com/troupekeeper/troupe/server/servertest/buckettest"
 )
 
@@ -76,11 +75,6 @@ func (m *member) place() Place {
 	return Place{FS: m.fs, Backups: backups, Store: m.store, Upto: m.state.Tree.LastZxid(), Tree: tree.NewShared(m.state.Tree)}
 }
 
-func (m *member) source() history.Source {
-	p := m.place()
-	return history.Source{FS: p.FS, Store: p.Store, Upto: p.Upto, Archive: p.Backups, Tree: p.Tree}
-}
-
 // expect checks which of the nodes /a to /z existed at the given time. If want starts with "!", the rest is the expected error text.
 func (m *member) expect(at int, want string) {
 	m.t.Helper()
@@ -102,33 +96,43 @@ func (m *member) expect(at int, want string) {
 	}
 }
 
+// sharedDirectory returns a member whose backup directory also has another ensemble's files, with the same zxids and the node /y.
+func sharedDirectory(t *testing.T, otherID messages.EnsembleID) *member {
+	fsys := disktest.New(t, backups)
+	ours := newMember(t, fsys, 1, 0)
+	other := newMember(t, fsys, 2, otherID)
+	for i := range uint32(3) {
+		ours.create(1, i+1, int(10*i+10), "/"+string('a'+rune(i)), nil)
+		other.create(1, i+1, int(10*i+10), "/"+string('x'+rune(i)), nil)
+		other.archive(int(10*i + 11))
+	}
+	ours.archive(31)
+	ours.identify(0xa) // simulates an upgrade: earlier files without an id still belong to this ensemble
+	disktest.Must(t, fsys.Remove(ours.store.Dir().LogDir+"/log.0000000100000002"))
+	return ours
+}
+
+// ForeignHistories returns places in which only another ensemble or an abandoned branch has the node /y. It is for the tests of package
+// history, which imports this package.
+func ForeignHistories(t *testing.T) []Place {
+	return []Place{sharedDirectory(t, 0).place(), sharedDirectory(t, 0xb).place(), recoveredMember(t).place()}
+}
+
 // Another ensemble's files may have the same zxids as ours, whether or not they carry an ensemble id. They are neither replayed nor
 // removed.
 func TestEnsemblesShareADirectory(t *testing.T) {
 	for _, otherID := range []messages.EnsembleID{0, 0xb} {
-		fsys := disktest.New(t, backups)
-		ours, other := newMember(t, fsys, 1, 0), newMember(t, fsys, 2, otherID)
-		for i := range uint32(3) {
-			ours.create(1, i+1, int(10*i+10), "/"+string('a'+rune(i)), nil)
-			other.create(1, i+1, int(10*i+10), "/"+string('x'+rune(i)), nil)
-			other.archive(int(10*i + 11))
-		}
-		ours.archive(31)
-		ours.identify(0xa) // simulates an upgrade: earlier files without an id still belong to this ensemble
-		disktest.Must(t, fsys.Remove(ours.store.Dir().LogDir+"/log.0000000100000002"))
+		ours := sharedDirectory(t, otherID)
 		ours.expect(25, "ab")
-		if changes, err := history.Read(t.Context(), ours.source(), history.Query{Path: "/y", Limit: 9}); err != nil || len(changes.Changes) > 0 {
-			t.Errorf("history of the other ensemble's node: %+v, %v", changes, err)
-		}
 		removed, err := ours.place().RemoveLog(ours.state.Tree.LastZxid())
-		if left, _ := txnlog.ListSegments(fsys, logDir(backups, 2)); err != nil || removed != 3 || len(left) != 2 {
+		if left, _ := txnlog.ListSegments(ours.fs, logDir(backups, 2)); err != nil || removed != 3 || len(left) != 2 {
 			t.Errorf("removed %d segments, and left %d of the other ensemble: %v", removed, len(left), err)
 		}
 	}
 }
 
-// The members that were lost in a disaster had committed and archived more transactions than the surviving member has.
-func TestAbandonedBranchIsNotReplayed(t *testing.T) {
+// recoveredMember returns the survivor of a disaster. The lost members had committed and archived more transactions than it has.
+func recoveredMember(t *testing.T) *member {
 	fsys := disktest.New(t, backups)
 	survivor, lost := newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xa)
 	survivor.create(1, 1, 10, "/a", nil)
@@ -140,6 +144,11 @@ func TestAbandonedBranchIsNotReplayed(t *testing.T) {
 	survivor.create(mark.Epoch, 1, 40, "/b", nil)
 	survivor.create(mark.Epoch, 2, 40, messages.RecoveryPath, mark.Encode())
 	survivor.create(mark.Epoch, 3, 50, "/c", nil)
+	return survivor
+}
+
+func TestAbandonedBranchIsNotReplayed(t *testing.T) {
+	survivor := recoveredMember(t)
 	for at, want := range map[int]string{15: "a", 25: "a", 35: "a", 45: "ab", 2000: "abc"} {
 		survivor.expect(at, want)
 	}
@@ -147,12 +156,8 @@ func TestAbandonedBranchIsNotReplayed(t *testing.T) {
 	if _, err := TreeAt(t.Context(), survivor.place(), When{Zxid: abandoned}, nil); err == nil || !strings.Contains(err.Error(), "abandoned") {
 		t.Errorf("a zxid of the abandoned branch: %v", err)
 	}
-	changes, err := history.Read(t.Context(), survivor.source(), history.Query{Path: "/x", Limit: 9})
-	if err != nil || len(changes.Changes) > 0 {
-		t.Errorf("history of an abandoned node: %+v, %v", changes, err)
-	}
 	survivor.archive(51)
-	wantNoGaps(t, fsys)
+	wantNoGaps(t, survivor.fs)
 }
 
 // A deposed leader keeps its uncommitted proposals in its log when it catches up from a snapshot. These proposals are neither archived
@@ -175,7 +180,7 @@ func TestUncommittedTailIsNotReplayed(t *testing.T) {
 	deposed.expect(35, "ab")
 }
 
-// No state, value or subtree is reconstructed across a missing segment.
+// No state is reconstructed across a missing segment.
 func TestGapIsNotCrossed(t *testing.T) {
 	m := newMember(t, disktest.New(t, backups), 1, 0xa)
 	for i, path := range []string{"/a", "/a/child", "/b", "/c"} {
@@ -183,12 +188,6 @@ func TestGapIsNotCrossed(t *testing.T) {
 	}
 	disktest.Must(t, m.fs.Remove(m.store.Dir().LogDir+"/log.0000000100000002"))
 	m.expect(35, "!in no remaining log")
-	if found, err := history.Find(t.Context(), m.source(), "/a", messages.MakeZxid(1, 3)); err == nil {
-		t.Errorf("a subtree without its child: %+v", found)
-	}
-	if _, err := history.Value(t.Context(), m.source(), "/a", messages.MakeZxid(1, 3)); err == nil {
-		t.Error("a value that the missing segment may have changed")
-	}
 }
 
 // A rebuild does not end early because the only segment of a log cannot be read.

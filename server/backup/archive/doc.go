@@ -8,5 +8,6 @@
 // used or removed. The directory may be an s3:// URL; see package server/bucket. Both also have the committed part of a leader's
 // unfinished segment, which remains partial if another server takes over.
 //
-// Invariant: a state is returned only if no transaction before it is missing. Otherwise the error identifies the missing transactions.
+// Invariants: a state is returned only if no transaction that it depends on is missing. Otherwise the error identifies the missing
+// transactions. Every earlier state is built here, and only with memory that has been reserved; see memory.Budget.
 package archive

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
+	"github.com/troupekeeper/troupe/server/internal/memory"
 )
 
 // Suffix is the file name suffix of backups.
@@ -31,6 +32,8 @@ type Place struct {
 	Ensemble messages.EnsembleID
 	// Keys decrypts the files in Backups, and encrypts new ones. It may be nil.
 	Keys *encryption.Keys
+	// Memory limits the trees that are built. If it is nil, memory.Process does.
+	Memory *memory.Budget
 }
 
 // ErrShared reports that a backup directory has files of several ensembles, and that Place.Ensemble must select one of them.
@@ -62,15 +65,4 @@ func (p Place) open(cache *lineage.Cache) (*lineage.History, error) {
 	return lineage.Open(lineage.Options{
 		FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: cache, Ensemble: p.Ensemble, Keys: p.Keys,
 	})
-}
-
-// load builds the tree from a snapshot or backup.
-func (p Place) load(b *lineage.Base, progress func(persistence.Progress)) (*tree.Tree, error) {
-	if !b.Backup {
-		return persistence.LoadSnapshot(p.FS, b.Path, p.Store.Dir().DatabaseID, progress)
-	}
-	t, _, err := backup.LoadTree(p.Keys.FS(p.FS), b.Path, func(done, total int64) {
-		progress(persistence.Progress{Phase: "snapshot", Done: done, Total: total})
-	})
-	return t, err
 }

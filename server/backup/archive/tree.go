@@ -15,12 +15,30 @@ import (
 	"github.com/troupekeeper/troupe/server/backup/encryption"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
+	"github.com/troupekeeper/troupe/server/internal/memory"
 )
 
 // When identifies a point in history: Time if it is set, and otherwise Zxid, the last transaction to include.
 type When struct {
 	Zxid messages.Zxid
 	Time time.Time
+	Part Part // the zero value selects the whole tree
+}
+
+// Part limits a state to one subtree, so that it needs little memory if the subtree is small. The tree then has only the persistent nodes
+// at, above and below Top, and those in /zookeeper.
+type Part struct {
+	Top string
+	// AcrossGaps accepts missing transactions before the creation of Top. Only Top and its descendants are then exact.
+	AcrossGaps bool
+	// If UndoFrom is not 0, the deletes of the session Undo from that zxid on are omitted.
+	UndoFrom messages.Zxid
+	Undo     messages.SessionID
+}
+
+// undoes reports whether the deletes of a transaction are omitted. Those of a put are only intermediate steps.
+func (p *Part) undoes(h *messages.TxnHeader) bool {
+	return p.UndoFrom != 0 && h.Zxid >= p.UndoFrom && h.Session == p.Undo && h.Op != messages.OpPut
 }
 
 // State is the tree at a point in history.
@@ -43,7 +61,7 @@ func Latest() When { return When{Zxid: lineage.Unlimited} }
 var ErrIncomplete = errors.New("the archived log is incomplete")
 
 // TreeAt reconstructs the tree at a point in history. If p.Backups is a bucket that cannot be read, it uses only the files of p.Store.
-// progress may be nil.
+// It returns memory.ErrInsufficient instead of exceeding p.Memory. progress may be nil.
 func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.Progress)) (*State, error) {
 	if progress == nil {
 		progress = func(persistence.Progress) {}
@@ -75,10 +93,11 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	if err != nil {
 		return nil, err
 	}
-	w := &walker{place: p, line: line, log: line.Cursor(), timeout: lineage.LogTimeout}
+	w := &walker{place: p, line: line, log: line.Cursor(), part: when.Part, timeout: lineage.LogTimeout}
 	defer w.log.Close()
 	s, err := w.treeAt(ctx, when, progress)
-	if err == nil || errors.Is(err, encryption.ErrKey) || errors.Is(err, disk.ErrDamaged) || ctx.Err() != nil {
+	if err == nil || errors.Is(err, encryption.ErrKey) || errors.Is(err, disk.ErrDamaged) || errors.Is(err, memory.ErrInsufficient) ||
+		ctx.Err() != nil {
 		return s, err
 	}
 	switch skipped := cmp.Or(line.KeyError(), line.UnreadableAfter(w.log.At())); { // a skipped file may be the cause
@@ -122,10 +141,10 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 	var skipped error
 	for i := len(w.line.Bases) - 1; i >= 0; i-- {
 		b := &w.line.Bases[i]
-		if b.Zxid > zxid {
+		if b.Zxid > zxid || (w.part.UndoFrom != 0 && b.Zxid >= w.part.UndoFrom) {
 			continue
 		}
-		t, bad := w.place.load(b, progress)
+		t, _, bad := w.place.load(ctx, b, w.part.Top, progress)
 		if errors.Is(bad, disk.ErrDamaged) {
 			err = bad
 			skipped = cmp.Or(skipped, bad)
@@ -135,13 +154,44 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 			return nil, bad
 		}
 		w.log.MoveTo(b.Zxid)
-		state, err := w.apply(ctx, t, b.Time, zxid, progress)
+		state, err := w.replay(ctx, t, b.Time, zxid, progress)
 		if err != nil && skipped != nil {
 			err = fmt.Errorf("%w; a later starting point was skipped: %w", err, skipped)
 		}
 		return state, err
 	}
-	return nil, err
+	if !w.part.AcrossGaps {
+		return nil, err
+	}
+	w.log.MoveTo(0)
+	state, replayErr := w.replay(ctx, tree.NewPart(w.part.Top, 0), time.Time{}, zxid, progress)
+	if gap, ok := errors.AsType[*gapError](replayErr); ok && gap.after == 0 && gap.reason == nil {
+		return nil, err
+	}
+	return state, replayErr
+}
+
+// replay is like apply, but starts again with an empty tree after each gap if the part allows that.
+func (w *walker) replay(
+	ctx context.Context, t *tree.Tree, at time.Time, zxid messages.Zxid, progress func(persistence.Progress),
+) (*State, error) {
+	var crossed error
+	for {
+		state, err := w.apply(ctx, t, at, zxid, progress)
+		if gap, ok := errors.AsType[*gapError](err); ok && w.part.AcrossGaps && gap.next < zxid {
+			crossed = err
+			t = tree.NewPart(w.part.Top, gap.next)
+			w.log.MoveTo(gap.next)
+			continue
+		}
+		if err != nil || crossed == nil {
+			return state, err
+		}
+		if top, ok := state.Tree.LookupString(w.part.Top); !ok || top.Czxid() == 0 {
+			return nil, crossed
+		}
+		return state, nil
+	}
 }
 
 // checkEnd returns an error if the history may end at a zxid only because a file is unreadable.
@@ -159,6 +209,8 @@ const progressEvery = 16384
 func (w *walker) apply(
 	ctx context.Context, t *tree.Tree, at time.Time, zxid messages.Zxid, progress func(persistence.Progress),
 ) (*State, error) {
+	claim := w.place.Claim()
+	defer claim.Release()
 	var result tree.Result
 	for n := int64(1); ; n++ {
 		if t.LastZxid() == zxid {
@@ -180,11 +232,13 @@ func (w *walker) apply(
 		case s.zxid() > zxid:
 			return &State{Tree: t, Time: at}, nil // no transaction has exactly that zxid
 		case s.restore == nil:
-			err = t.Apply(&s.header, s.body, &result)
-		case w.line.BaseAt(s.zxid()) == nil:
-			err = fmt.Errorf("it is after the restore at %v, and no snapshot or backup between the two remains", s.zxid())
+			err = w.applyTxn(t, s, claim, &result)
+		case w.line.BaseAt(s.zxid()) != nil:
+			t, _, err = w.place.load(ctx, w.line.BaseAt(s.zxid()), w.part.Top, progress)
+		case w.part.AcrossGaps:
+			err = &gapError{after: t.LastZxid(), next: s.zxid(), reason: errRestoreLost}
 		default:
-			t, err = w.place.load(w.line.BaseAt(s.zxid()), progress)
+			err = fmt.Errorf("it is after the restore at %v, and no snapshot or backup between the two remains", s.zxid())
 		}
 		if err != nil {
 			return nil, err
@@ -196,4 +250,18 @@ func (w *walker) apply(
 			progress(persistence.Progress{Phase: "log", Records: n})
 		}
 	}
+}
+
+var errRestoreLost = errors.New("a restore replaced the data, and no snapshot or backup of its result remains")
+
+// applyTxn applies a transaction, and fails if the next one may not fit into memory. The log does not show in advance how large the tree
+// gets, so the claim stays one step ahead of it.
+func (w *walker) applyTxn(t *tree.Tree, s *step, claim *memory.Claim, result *tree.Result) error {
+	before := t.MemorySize()
+	if w.part.Top != "" {
+		t.ApplyPart(w.part.Top, &s.header, s.body, w.part.undoes(&s.header), result)
+	} else if err := t.Apply(&s.header, s.body, result); err != nil {
+		return err
+	}
+	return claim.Reserve(t.MemorySize() - before)
 }

@@ -21,6 +21,7 @@ type walker struct {
 	place Place
 	line  *lineage.History
 	log   *lineage.Cursor
+	part  Part
 
 	timeout time.Duration // for each transaction that the server has not logged yet
 }

@@ -55,6 +55,15 @@ type Content struct {
 	Owner messages.Owner
 }
 
+// Equal reports whether two nodes have the same content.
+func (c Content) Equal(other Content) bool {
+	return c.sameValue(other) && slices.Equal(c.ACL, other.ACL) && c.Owner == other.Owner
+}
+
+func (c Content) sameValue(other Content) bool {
+	return bytes.Equal(c.Data, other.Data) && (c.Data == nil) == (other.Data == nil)
+}
+
 // Add records a node that the restore adds.
 func (d *Details) Add(path string, restored []byte) {
 	if len(d.Added)+len(d.Deleted) < maxNodes {
@@ -71,9 +80,7 @@ func (d *Details) Delete(path string, current []byte) {
 
 // Change records a node that the restore rewrites.
 func (d *Details) Change(path string, current, restored Content) {
-	sameValue := bytes.Equal(current.Data, restored.Data) && (current.Data == nil) == (restored.Data == nil)
-	sameACL := slices.Equal(current.ACL, restored.ACL)
-	if sameValue && sameACL && current.Owner == restored.Owner {
+	if current.Equal(restored) {
 		d.MetadataOnly++
 		return
 	}
@@ -81,11 +88,11 @@ func (d *Details) Change(path string, current, restored Content) {
 		return
 	}
 	n := Node{Path: shorten(path), Current: &Side{}, Restored: &Side{}}
-	if !sameValue {
+	if !current.sameValue(restored) {
 		from := excerptStart(current.Data, restored.Data)
 		n.Current.Value, n.Restored.Value = excerpt(current.Data, from), excerpt(restored.Data, from)
 	}
-	if !sameACL {
+	if !slices.Equal(current.ACL, restored.ACL) {
 		n.Current.ACL, n.Restored.ACL = aclText(current.ACL), aclText(restored.ACL)
 	}
 	if current.Owner != restored.Owner {
