@@ -115,6 +115,9 @@ func (a *Server) putBack(
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
 	t := putback.Target{Read: func(f func(*tree.Tree)) error { return a.readTree(r.Context(), f) }}
+	if !a.env.Config.Client.KeeperCompatible { // Keeper's clients have a higher limit
+		t.MaxRequest = int(a.env.Config.Limits.FrameMax)
+	}
 	if !dryRun {
 		caller := access.CallerOf(r.Context())
 		defer func() { a.env.Audit.Operator(caller.IDs, caller.Address, operation, err != nil) }()

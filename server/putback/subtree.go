@@ -153,6 +153,9 @@ func (r *restorer) restore(then *node) error {
 
 // put writes a node that differs.
 func (r *restorer) put(now *live, then *node, mode jute.PutMode) error {
+	if err := r.checkSize(then); err != nil {
+		return err
+	}
 	k := changed
 	if !now.exists {
 		k = added

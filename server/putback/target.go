@@ -22,6 +22,17 @@ type Target struct {
 	// Read calls f with the tree of the server that the client is connected to, like tree.Shared.Read. It fails while the server is not
 	// serving.
 	Read func(f func(*tree.Tree)) error
+	// MaxRequest is the server's jute.maxbuffer, or 0 if values are not checked.
+	MaxRequest int
+}
+
+// checkSize returns an error if the server would reject the request that writes a node.
+func (t *Target) checkSize(n *node) error {
+	if t.MaxRequest > 0 && len(n.Data) >= t.MaxRequest {
+		return fmt.Errorf("the value of %s has %d bytes, which exceeds the server's jute.maxbuffer: raise that limit",
+			messages.OneLine(n.Path), len(n.Data))
+	}
+	return nil
 }
 
 // node is a node of the live tree or of an earlier state.

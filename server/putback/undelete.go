@@ -104,7 +104,7 @@ func (u *undeletion) compare(n *node) error {
 	if len(u.result.Examples) < maxExamples {
 		u.result.Examples = append(u.result.Examples, to)
 	}
-	return nil
+	return u.checkSize(n)
 }
 
 // halfWritten reports whether a node is the result of the first half of a put whose second half was lost in a leader change.

@@ -98,14 +98,26 @@ func missingUsers(from, in *users.Table) (names []string) {
 	return names
 }
 
-// IsNew reports whether this ensemble has no users, or only its unchanged first admin. ok is false if this server is not serving.
+// IsNew reports whether this ensemble has no data to lose, and no users but its unchanged first admin. ok is false if this server is not
+// serving.
 func (s *Service) IsNew() (isNew, ok bool) {
 	view := s.o.View()
 	if view == nil {
 		return false, false
 	}
-	view.Tree.Read(func(t *tree.Tree) { isNew = hasOnlyFirstUsers(t, s.o.InitialUsers) })
+	view.Tree.Read(func(t *tree.Tree) { isNew = hasOnlyFirstUsers(t, s.o.InitialUsers) && !hasClientData(t) })
 	return isNew, true
+}
+
+// hasClientData reports whether a tree has a node outside /zookeeper that would outlast its clients' sessions.
+func hasClientData(t *tree.Tree) bool {
+	for path, n := range t.Walk {
+		own := len(path) <= len(messages.RootPath) || messages.HasPathPrefix(string(path), messages.SystemPath)
+		if !own && !n.Owner().IsEphemeral() {
+			return true
+		}
+	}
+	return false
 }
 
 // hasOnlyFirstUsers reports whether a tree has no stored users, only the initial ones, or one user that has never been changed.

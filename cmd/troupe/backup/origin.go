@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// checkOrigin requires --force if the backup file is possibly incomplete, or is not known to come from the target ensemble. A new
+// checkOrigin requires --force if the backup file is possibly incomplete, or is not known to come from the target ensemble. An empty
 // ensemble accepts the backups of others, because that is how a lost ensemble is rebuilt. A full restore through a member of an earlier
 // release requires --force too.
 func (r *restoreRun) checkOrigin(ctx context.Context) error {

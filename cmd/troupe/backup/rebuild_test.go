@@ -119,6 +119,34 @@ func TestBackupOfAnotherEnsembleNeedsForce(t *testing.T) {
 	succeed(t, append(restore, "--yes")...)
 }
 
+// An ensemble without users is no new one if it has data, and an unset variable in --path must not roll back everything.
+func TestRestoreOverOtherDataNeedsForce(t *testing.T) {
+	t.Parallel()
+	foreign := filepath.Join(t.TempDir(), "foreign")
+	own := filepath.Join(t.TempDir(), "own")
+	m := servertest.Standalone(t)
+	succeed(t, "save", foreign, "--admin", servertest.Standalone(t).AdminAddress())
+	succeed(t, "save", own, "--admin", m.AdminAddress())
+	if _, err := m.Connect().Create(t.Context(), "/live", nil, client.Persistent); err != nil {
+		t.Fatal(err)
+	}
+	fail(t, "is a backup of another ensemble", "restore", foreign, "--yes", "--admin", m.AdminAddress())
+	fail(t, "all applications", "restore", own, "--yes", "--path=/", "--admin", m.AdminAddress())
+	succeed(t, "restore", foreign, "--yes", "--force", "--admin", m.AdminAddress())
+}
+
+func TestPreviewFindsAValueAboveTheLimit(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "b")
+	source := servertest.Standalone(t)
+	if _, err := source.Connect().Create(t.Context(), "/big", make([]byte, 60_000), client.Persistent); err != nil {
+		t.Fatal(err)
+	}
+	succeed(t, "save", file, "--admin", source.AdminAddress())
+	small := servertest.Standalone(t, "jute.maxbuffer=50000")
+	fail(t, "jute.maxbuffer", "restore", file, "--dry-run", "--path=/big", "--admin", small.AdminAddress())
+}
+
 // startWithAdmin starts a standalone server, and waits until it has stored its first admin.
 func startWithAdmin(t *testing.T, password string, keys ...string) *servertest.Member {
 	t.Helper()

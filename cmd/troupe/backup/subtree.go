@@ -52,6 +52,9 @@ func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 // subtreeRisks returns the reasons not to execute a plan.
 func subtreeRisks(plan *admin.SubtreeRestore) []string {
 	risks := admincall.OtherUsersRisk(plan.OtherUsers)
+	if plan.Path == messages.RootPath && plan.Changed+plan.Deleted > 0 {
+		risks = append(risks, "--path / rolls back the nodes of all applications")
+	}
 	for _, path := range plan.ExceededQuotas {
 		risks = append(risks, "the backup exceeds the quota of "+messages.Printable(path)+"; raise it first, or the restore can stop midway")
 	}
