@@ -25,7 +25,7 @@ type Options struct {
 	// Reconfig lets the members change: then they are kept in the data folder, and what is kept there counts. Without it the
 	// configuration counts, and what other servers say until the next start.
 	Reconfig bool
-	// BootstrapExpect is how many servers must be present to elect the first leader of a new ensemble; 0: a quorum.
+	// BootstrapExpect is how many servers must be present to elect the first leader of a new ensemble; 0 means all voters.
 	BootstrapExpect int
 	// SeekVote lets this server follow without a vote while it is an observer, because it is to get one.
 	SeekVote bool

@@ -18,7 +18,7 @@ type PeerStatus struct {
 	State     messages.ServerState
 	Leader    messages.ServerID   // whom it follows, itself when it leads; 0 while it looks
 	Epoch     uint32              // that the leader has begun, 0 before one is known
-	Members   messages.Membership // in effect
+	Members   messages.Membership // in effect, with the addresses in this server's list
 	Round     uint64              // of the last election
 	Elections zab.Tally           // how long elections took, in milliseconds; Count is how many have ended
 	Looking   int64               // how many have begun
@@ -46,10 +46,10 @@ type PeerStatus struct {
 
 	KeeperBlockers []KeeperBlocker         // members that are not known to have keeper.compatible=true
 	Features       []messages.FeatureEntry // the last known features of each server; must not be modified
-	// OutdatedList is true if the server ignores its configured members, because a reconfiguration has replaced their quorum.
-	OutdatedList bool
-	// ListAdvice explains why the server does not use its configured voters, and names the commands that lead to them. It is usually empty.
-	ListAdvice string
+	// List has the server.N lines, which need not be in effect. It is empty for a server that has joined.
+	List messages.Membership
+	// Founders is how many servers this one waits for to found an ensemble. It is 0 if it knows of an ensemble, or needs only a quorum.
+	Founders int
 }
 
 // Candidacy is what a server brings that looks for a leader.

@@ -30,8 +30,8 @@ func peerStatus(id messages.ServerID, alone bool, s peer.Status) PeerStatus {
 		ID: id, Alone: alone, State: s.State, Leader: s.Leader, Epoch: s.Epoch, Members: s.Members, Moved: s.Moved, Round: s.Round,
 		Elections: s.Elections, Looking: s.Looking, Transfers: s.Transfers, SinceUs: s.SinceUs, ReadOnly: s.ReadOnly, Lagging: s.Lagging,
 		Candidacy: (*Candidacy)(s.Candidacy), LastEnd: (*RoleEnd)(s.LastEnd), UnsteadyUntilUs: s.UnsteadyUntilUs,
-		Recovery: s.Recovery, Ensemble: s.Ensemble, Directory: s.Directory, Features: s.Features, OutdatedList: s.OutdatedList,
-		ListAdvice: s.ListAdvice, TransferFault: s.TransferFault,
+		Recovery: s.Recovery, Ensemble: s.Ensemble, Directory: s.Directory, Features: s.Features, List: s.List,
+		Founders: s.Founders, TransferFault: s.TransferFault,
 	}
 	if e := s.Excluded; e != nil {
 		public.Excluded = &Exclusion{Kind: ExclusionKind(e.Kind), Reason: e.Reason, Command: e.Command}

@@ -25,6 +25,8 @@ const (
 	FeatureFollowerCommit
 	// FeaturePreferred means that the member's own leader.prefer lists it.
 	FeaturePreferred
+	// FeatureMemberLists means that the member treats its server.N lines as a request, and accepts MemberList while it leads.
+	FeatureMemberLists
 )
 
 // FeatureEntry holds the last known features of a server.
@@ -40,4 +42,9 @@ type FeatureEntry struct {
 type MemberFeatures struct {
 	Own     Features       // of the sender
 	Entries []FeatureEntry // sorted by server id, and never modified
+}
+
+// MemberList holds the members that a learner requests. It follows the learner's MemberFeatures if the leader has FeatureMemberLists.
+type MemberList struct {
+	Lines string // as from Membership.Lines
 }

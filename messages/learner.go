@@ -151,6 +151,7 @@ type Touches struct {
 type Followers struct {
 	Servers   []ServerID
 	Observers []ServerID `msgpack:"-"` // that are in sync, by rising id
+	Outsiders []Member   `msgpack:"-"` // the own lines of the servers that are not members, as far as they have sent them
 }
 
 // RemoteCompletions are the outcomes of requests that become no transaction and whose clients are connected to Server: rejected

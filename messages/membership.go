@@ -2,6 +2,7 @@ package messages
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,6 +43,12 @@ func (a MemberAddress) String() string {
 		text += ":" + strconv.Itoa(a.ElectionPort)
 	}
 	return text
+}
+
+// Wildcard reports whether the host stands for all interfaces, as it may in a server's own line.
+func (a MemberAddress) Wildcard() bool {
+	ip, err := netip.ParseAddr(a.Host)
+	return err == nil && ip.IsUnspecified()
 }
 
 // Member is one server of an ensemble: what a server.N line says.
@@ -137,6 +144,18 @@ func (m Membership) Member(id ServerID) (Member, bool) {
 // With is the membership with one more member, or another line for one. The version stays.
 func (m Membership) With(a Member) Membership {
 	m.Members = insertBy(slices.Clone(m.Members), a, memberKey)
+	return m
+}
+
+// At returns the membership with the addresses that a list gives its members. The roles, the weights and the version stay.
+func (m Membership) At(list Membership) Membership {
+	for _, line := range list.Members {
+		stored, isMember := m.Member(line.ID)
+		line.Role = stored.Role
+		if isMember && !line.Equal(stored) {
+			m = m.With(line)
+		}
+	}
 	return m
 }
 

@@ -24,6 +24,7 @@ type ChangeRules struct {
 	MultiAddress      bool // a member may have several addresses
 	ExtendedTypes     bool // the highest id is not to be had, because TTL nodes need it
 	TLSPort           bool // a member hides client addresses: it has hideClientAddresses or a TLS client port, which may be unlisted
+	Verbatim          bool // the lines are complete, so none inherits client addresses
 }
 
 // Change is the membership after a change that gets the given version. It decides as ZooKeeper does, also where that is
@@ -57,7 +58,8 @@ const MaxMembershipBytes = 64 << 10
 
 func (m Membership) changed(c MembershipChange, rules ChangeRules) (Membership, error) {
 	var hidden Membership // the members whose client addresses the sender may not have seen
-	if rules.TLSPort || slices.ContainsFunc(m.Members, func(a Member) bool { return a.SecurePort != 0 }) {
+	hides := rules.TLSPort || slices.ContainsFunc(m.Members, func(a Member) bool { return a.SecurePort != 0 })
+	if hides && !rules.Verbatim {
 		hidden = m
 	}
 	if c.Members != nil {

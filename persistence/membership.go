@@ -15,8 +15,7 @@ const MembershipFile = smallfile.Membership
 // Memberships is what a server must know of its ensemble after a restart. They are replaced together, so there is no moment
 // between them at which the power could go.
 type Memberships struct {
-	// Configured is what the configuration said when the others were written. If it says something else at a start, a person
-	// has changed it since.
+	// Configured is the list in the configuration when the file was written. Release 0.7 compares it with its list after a rollback.
 	Configured messages.Membership
 	Current    messages.Membership // the newest that is known to be committed
 	// Proposed is a change that this server has acknowledged, or is about to, and that may be committed: until it is known, a
@@ -25,10 +24,6 @@ type Memberships struct {
 	// Former are places at which members were before, as the addresses of one line each: who was away while it was moved is
 	// still there. Without Members there are none.
 	Former messages.Membership
-	// Listed describes the quorums that the configuration has listed, so that an old file is not mistaken for an edit.
-	Listed []string
-	// Unchanged is a version up to which no reconfiguration or recovery has changed the voters. It is 0 if one has, or may have.
-	Unchanged messages.Zxid
 }
 
 const (
@@ -36,8 +31,6 @@ const (
 	membershipCurrent    = "[current]"
 	membershipProposed   = "[proposed]"
 	membershipFormer     = "[former]"
-	membershipListed     = "# listed: " // earlier releases skip comments
-	membershipUnchanged  = "# unchanged: "
 )
 
 // Membership reads what SetMembership has written; ok is false if it never has. A damaged file is a *disk.DamageError: a server
@@ -79,26 +72,10 @@ func formatMemberships(m Memberships) string {
 	if len(m.Former.Members) > 0 {
 		section(membershipFormer, m.Former)
 	}
-	for _, quorum := range m.Listed {
-		b.WriteString(membershipListed + quorum + "\n")
-	}
-	if m.Unchanged != 0 {
-		fmt.Fprintf(&b, "%s%x\n", membershipUnchanged, uint64(m.Unchanged))
-	}
 	return b.String()
 }
 
 func parseMemberships(text string) (m Memberships, err error) {
-	for line := range strings.SplitSeq(text, "\n") {
-		if quorum, ok := strings.CutPrefix(line, membershipListed); ok {
-			m.Listed = append(m.Listed, quorum)
-		}
-		if version, ok := strings.CutPrefix(line, membershipUnchanged); ok {
-			if _, err := fmt.Sscanf(version, "%x", (*uint64)(&m.Unchanged)); err != nil {
-				return m, fmt.Errorf("invalid line %q: %w", line, err)
-			}
-		}
-	}
 	body, former, hasFormer := strings.Cut(text, membershipFormer+"\n")
 	body, proposed, hasProposed := strings.Cut(body, membershipProposed+"\n")
 	configured, current, ok := strings.Cut(body, membershipCurrent+"\n")

@@ -72,8 +72,7 @@ func (d *DataDir) readOrder() (*RecoveryOrder, error) {
 
 // FinishRecovery applies the pending `troupe recover` order, if any, to the state loaded from disk. It can resume after a crash at any
 // step. The order is discarded if this server has since logged other transactions, because that means the server regained a quorum. The
-// membership in this server's configuration is passed in `configured`. The recovered membership takes precedence until the operator changes
-// the configured membership.
+// membership in this server's configuration is passed in `configured`.
 func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*RecoveryOrder, error) {
 	o, err := s.StoredRecovery()
 	if o == nil || err != nil {
@@ -97,8 +96,7 @@ func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*R
 		}
 	}
 	if err == nil {
-		kept, _, _ := s.dir.readMembership() // a damaged file is replaced
-		err = s.SetMembership(Memberships{Configured: configured, Current: o.Members, Listed: kept.Listed})
+		err = s.SetMembership(Memberships{Configured: configured, Current: o.Members})
 	}
 	if err == nil {
 		err = s.Synced() // this history is now the ensemble's, whatever it lacks

@@ -24,7 +24,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/memberlist"
 	"github.com/troupekeeper/troupe/server/internal/prefer"
 	"github.com/troupekeeper/troupe/server/internal/wording"
 )
@@ -70,12 +69,8 @@ func (s *Server) openQuorumPorts() error {
 		return err
 	}
 	self, ok := s.config.Ensemble.Self()
-	if !ok && s.config.Ensemble.ReconfigEnabled {
-		return nil // the peer opens them when this server is made a member
-	}
 	if !ok {
-		return fmt.Errorf("this server's id is %d, but the configuration has no server.%d line: add one",
-			s.config.Ensemble.MyID, s.config.Ensemble.MyID)
+		return nil // the peer opens them if this server is a member, or becomes one
 	}
 	a := self.Addresses[0]
 	host := a.Host
@@ -174,7 +169,6 @@ func (s *Server) startPeer() (err error) {
 		return fmt.Errorf("generate an incarnation number: %w", err)
 	}
 	c, e := s.config, &s.config.Ensemble
-	memberlist.CompleteRecord(s.store, s.o.FS, c)
 	keeps, votes := c.KeepsPlace()
 	o := cluster.Options{
 		Self: link.Identity{

@@ -12,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/jobs"
 	"github.com/troupekeeper/troupe/server/internal/limits"
 	"github.com/troupekeeper/troupe/server/internal/loglevel"
-	"github.com/troupekeeper/troupe/server/internal/memberlist"
 	"github.com/troupekeeper/troupe/server/internal/pauses"
 	"github.com/troupekeeper/troupe/server/internal/quotas"
 	"github.com/troupekeeper/troupe/server/internal/rebalance"
@@ -46,7 +45,6 @@ func (s *Server) features() []starter {
 		repairs.Start,
 		jobs.Start,
 		certwatch.Start,
-		memberlist.Start,
 		pauses.Start,
 		loglevel.Start,
 		rebalance.Start,

@@ -5,20 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/server/internal/memberlist"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // identifyStandalone gives a standalone server an ensemble id, which is recorded in its backups. The id is stored as unconfirmed, so
 // the server can still become a member of any ensemble. If the server becomes that ensemble's first leader, the ensemble adopts the id.
 func (s *Server) identifyStandalone() error {
-	if s.asMember() {
-		return nil
-	}
-	if err := memberlist.CheckStandalone(s.store, s.o.FS, s.config.Data.Dir); err != nil {
+	if err := s.checkStandalone(); err != nil || s.asMember() {
 		return err
 	}
 	identity := s.store.Identity()
@@ -36,6 +34,41 @@ func (s *Server) identifyStandalone() error {
 		return nil
 	}
 	return err
+}
+
+// checkStandalone returns an error if a member would run standalone, and so accept writes next to its ensemble's leader. A server without
+// an id runs on a copy, or has been detached on purpose.
+func (s *Server) checkStandalone() error {
+	e := &s.config.Ensemble
+	identity := s.store.Identity()
+	if e.Distributed() || !e.HasID || !identity.Member {
+		return nil
+	}
+	voters := s.storedVoters()
+	if !slices.ContainsFunc(voters, func(id messages.ServerID) bool { return int(id) != e.MyID }) {
+		return nil
+	}
+	return fmt.Errorf("the configuration is that of a standalone server, but %s belongs to an ensemble with the voters %s: restore the "+
+		"server.N lines or, to shrink the ensemble to one server, add standaloneEnabled=false. To run standalone instead, stop all other "+
+		"members permanently, and remove this server's myid", s.config.Data.Dir, wording.IDs(voters))
+}
+
+// storedVoters returns the voters in the data directory. Without a file that has a version, it takes them from the history.
+func (s *Server) storedVoters() []messages.ServerID {
+	kept, _, _ := s.store.Membership()
+	if kept.Current.Version != 0 {
+		return kept.Current.Voters()
+	}
+	if len(s.store.Identity().Roster.Entries) == 1 {
+		return nil // it has never had a peer, and its history may still list ZooKeeper's servers
+	}
+	if nodes, err := s.store.ReadTree(); err == nil { // the role reports data that does not load
+		node, _ := nodes.LookupString(messages.ConfigPath)
+		if logged, err := messages.ParseMembership(string(node.Data())); err == nil && len(logged.Members) > 0 {
+			return logged.Voters()
+		}
+	}
+	return kept.Current.Voters()
 }
 
 // discardStandalone empties the data directory of an ensemble member if a standalone server without any write has left it. The sessions

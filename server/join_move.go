@@ -57,7 +57,7 @@ func newMover(o Options, joinedAs messages.Member, stored persistence.Affiliatio
 	if m.s, m.candidate, err = newCandidate(o); err != nil {
 		return nil, err
 	}
-	if kept := m.stored.Kept; m.members.Equal(kept.Configured) { // otherwise the peer uses the configured membership
+	if kept := m.stored.Kept; len(kept.Current.Members) > 0 && kept.Current.Version >= m.members.Version {
 		m.members = kept.Current
 	}
 	if line, member := m.members.Member(joinedAs.ID); member {
@@ -209,7 +209,7 @@ func (m *mover) newLine(address messages.MemberAddress) messages.Member {
 
 // record stores a move. The argument committed has version 0 unless a leader has already changed the address.
 //
-// The peer discards the stored membership unless the "joined" file equals its current or its configured part. Each write preserves that.
+// Release 0.7 discards the stored membership unless the "joined" file equals its current or its configured part. Each write preserves that.
 func (m *mover) record(move *join.Move, committed messages.Membership) error {
 	o, kept := m.s.o, m.stored.Kept
 	joined := committed
@@ -223,7 +223,7 @@ func (m *mover) record(move *join.Move, committed messages.Membership) error {
 		}
 		kept.Configured, kept.Current = joined, m.members
 	} else {
-		kept = persistence.Memberships{Configured: m.members, Current: committed, Former: kept.Former, Listed: kept.Listed}
+		kept = persistence.Memberships{Configured: m.members, Current: committed, Former: kept.Former}
 	}
 	if !move.Empty {
 		// Without a leader, no directory can be admitted. The quorum that has responded would know if this directory had been replaced.

@@ -108,14 +108,12 @@ func TestSystemNodesAreProtectedFromPutAndDeleteContainer(t *testing.T) {
 		d.put(jute.PutRequest{Path: "/", Mode: jute.PutCreates, Creates: 9}))
 }
 
-func TestOnlyARecoveredServerReconfiguresWithoutTheSetting(t *testing.T) {
+func TestOnlyTheServerReconfiguresWithoutTheSetting(t *testing.T) {
 	d := newLeaderKit(t, false)
 	d.super()
 	q := jute.ReconfigRequest{Leaving: "3", ConfigID: -1}
 	own := messages.Request{Op: messages.OpReconfig, Body: reconfigBody(q)}
-	d.wantAll(messages.ErrReconfigDisabled, d.codeOf(own), newKit(t, stage.PrepOptions{}).codeOf(own))
-	d.prep.epoch = messages.RecoveryGap
-	d.prep.ensemble.Members.Version = messages.MakeZxid(messages.RecoveryGap, 1)
+	d.wantAll(messages.ErrUnimplemented, newKit(t, stage.PrepOptions{}).codeOf(own))
 	d.wantAll(messages.ErrReconfigDisabled, d.reconfig(q))
 	d.wantAll(messages.ErrMarshalling, d.code(messages.OpReconfig, nil))
 	d.wantAll(messages.ErrOK, d.codeOf(own))

@@ -13,7 +13,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/internal/steps"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -257,37 +256,6 @@ func (a *prepActor) findEndings() {
 		a.env.Log.Info().Int("sessions", found).Msg("deleting the remaining ephemeral nodes of closed sessions")
 		a.endSessions()
 	}
-}
-
-// writeMembers stores the membership in the tree, so that clients can read it. It uses an ordinary transaction, so every server applies
-// the change at the same zxid. If reconfiguration is disabled, the stored text is the membership from the configuration files. If it is
-// enabled, the membership gets a new version in the current epoch. The exception is a membership that already has a version from the
-// name of its file: it keeps that version if the tree has no membership yet.
-func (a *prepActor) writeMembers() {
-	members := a.env.Ensemble.Members
-	if a.core.ensemble == nil {
-		return
-	}
-	said := a.membersInTree()
-	if said == members.String() {
-		return
-	}
-	r := messages.Request{Op: messages.OpReconfig}
-	if !a.env.Options.Prep.ReconfigEnabled || said == "" && members.Version != 0 {
-		r.Op = messages.OpSetData
-		r.Body = jute.AppendInt(jute.AppendBuffer(jute.AppendString(nil, messages.ConfigPath), []byte(members.String())), -1)
-	}
-	a.validate([]messages.Request{r})
-}
-
-// membersInTree returns the membership text stored in the tree, or "" if there is none.
-func (a *prepActor) membersInTree() (text string) {
-	a.read(func(t *tree.Tree) {
-		if n, ok := t.LookupString(messages.ConfigPath); ok {
-			text = string(n.Data())
-		}
-	})
-	return text
 }
 
 // next returns the destination of proposals: the proposal stage on a leader, or the sync stage on a standalone server.

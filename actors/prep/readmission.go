@@ -69,7 +69,7 @@ func (a *prepActor) readmit() {
 			r.next = a.env.Clock.WallMs() + readmitBackoff
 			a.env.Log.Info().Uint8("server", uint8(m.ID)).Msg("a server that was lost before the ensemble was recovered has returned and " +
 				"synchronized; adding it back as a member")
-			next := e.Members.With(m.Member).String()
+			next := e.Members.With(e.presentLine(m.Member)).String()
 			body := jute.ReconfigRequest{NewMembers: &next, ConfigID: -1}
 			a.validate([]messages.Request{{Op: messages.OpReconfig, Body: body.Append(nil)}})
 			if e.changing != 0 {
@@ -78,4 +78,15 @@ func (a *prepActor) readmit() {
 			return
 		}
 	}
+}
+
+// presentLine returns the line of a lost member, with the addresses at which it has returned if those are known.
+func (e *ensembleState) presentLine(lost messages.Member) messages.Member {
+	for _, line := range e.outsiders {
+		if line.ID == lost.ID && !slices.Equal(line.Addresses, lost.Addresses) {
+			line.Role = lost.Role
+			return line
+		}
+	}
+	return lost
 }

@@ -15,6 +15,7 @@ type ensembleState struct {
 	stage.Ensemble
 	changing  messages.Zxid       // zxid of a change of members that isn't applied yet; 0: there is none
 	followers []messages.ServerID // those that acknowledge proposals
+	outsiders []messages.Member   // see messages.Followers
 	rejected  func(error)         // hears why a change was rejected; may be nil
 
 	features func() []messages.FeatureEntry // returns the last known features of the servers; may be nil
@@ -30,6 +31,7 @@ func (p *Processor) InEnsemble(e stage.Ensemble, rejected func(error)) {
 func (p *Processor) Followers(m *messages.Followers) {
 	if p.ensemble != nil {
 		p.ensemble.followers = m.Servers
+		p.ensemble.outsiders = m.Outsiders
 	}
 }
 
@@ -37,8 +39,7 @@ func (p *Processor) Followers(m *messages.Followers) {
 func (p *Processor) reconfig(r *messages.Request, q *jute.ReconfigRequest) (messages.TxnBody, messages.ErrCode) {
 	e := p.ensemble
 	switch {
-	case !p.opts.ReconfigEnabled && !(fromServer(r) && e != nil && e.Members.Version.Epoch() >= messages.RecoveryGap):
-		// The servers of a recovered ensemble keep its members as if reconfigEnabled were set.
+	case !p.opts.ReconfigEnabled && !fromServer(r):
 		return nil, messages.ErrReconfigDisabled
 	case e == nil:
 		return nil, messages.ErrUnimplemented // a server that runs alone has no members
@@ -46,7 +47,7 @@ func (p *Processor) reconfig(r *messages.Request, q *jute.ReconfigRequest) (mess
 	if code := p.checkSession(r); code != messages.ErrOK {
 		return nil, code
 	}
-	next, err := p.changed(q)
+	next, err := p.changed(q, fromServer(r))
 	if err == nil {
 		_, code := p.writable(r, messages.ConfigPath, messages.PermWrite)
 		if code == messages.ErrOK {
@@ -65,13 +66,17 @@ func (p *Processor) reconfig(r *messages.Request, q *jute.ReconfigRequest) (mess
 }
 
 // changed returns the membership after a change, if that change is allowed now. The error wraps the code for the client.
-func (p *Processor) changed(q *jute.ReconfigRequest) (messages.Membership, error) {
+func (p *Processor) changed(q *jute.ReconfigRequest, ownRequest bool) (messages.Membership, error) {
 	e := p.ensemble
 	if e.changing != 0 {
 		return messages.Membership{}, fmt.Errorf("%w: the reconfiguration at zxid %v is not committed "+
 			"yet", messages.ErrReconfigInProgress, e.changing)
 	}
 	rules := p.opts.Change
+	if ownRequest && q.NewMembers != nil { // these are lists with which servers run
+		rules.Verbatim = true
+		rules.StandaloneEnabled = false
+	}
 	if !rules.TLSPort && e.features != nil {
 		rules.TLSPort = slices.ContainsFunc(e.features(), func(f messages.FeatureEntry) bool {
 			_, isMember := e.Members.Member(f.Server)
@@ -120,5 +125,5 @@ func (p *Processor) restateMembers() (messages.TxnBody, messages.ErrCode) {
 // isMembersNode tells whether a client tries to write the node that only a change of members may write: a server that starts
 // reads there whether a change that it knows of is in its log.
 func (p *Processor) isMembersNode(r *messages.Request, path string) bool {
-	return p.ensemble != nil && p.opts.ReconfigEnabled && path == messages.ConfigPath && !fromServer(r)
+	return p.ensemble != nil && path == messages.ConfigPath && !fromServer(r)
 }

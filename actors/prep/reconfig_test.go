@@ -153,7 +153,7 @@ func TestClientsCanNotWriteTheMembers(t *testing.T) {
 	}
 	d = newLeaderKit(t, false)
 	d.super()
-	if got := d.set(messages.ConfigPath, "x", -1); got != messages.ErrOK {
+	if got := d.set(messages.ConfigPath, "x", -1); got != messages.ErrBadArguments {
 		t.Error(got)
 	}
 }
@@ -191,7 +191,7 @@ func TestPrepReconfigIgnoresTLSPortOfRemovedMember(t *testing.T) {
 		d.prep.ensemble.features = func() []messages.FeatureEntry {
 			return []messages.FeatureEntry{{Server: server, Features: messages.FeatureTLSPort}}
 		}
-		next, err := d.prep.changed(&jute.ReconfigRequest{NewMembers: &list, ConfigID: -1})
+		next, err := d.prep.changed(&jute.ReconfigRequest{NewMembers: &list, ConfigID: -1}, false)
 		if err != nil || next.Members[0].ClientPort != wantPort {
 			t.Errorf("server %d has a TLS port: got %v, %v", server, next, err)
 		}

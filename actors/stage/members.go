@@ -10,7 +10,7 @@ import (
 // either an error or the version that the new membership will have once it is committed. Done must not block.
 type ChangeMembers struct {
 	Change messages.MembershipChange
-	Done   func(version messages.Zxid, err error)
+	Done   func(version messages.Zxid, err error) // may be nil
 }
 
 // Prep returns the prep stage of a leader or standalone server.

@@ -209,9 +209,6 @@ func (a *electionActor) do(ctx actor.Context, out Output) {
 	if out.Proposed != nil {
 		ctx.Send(a.o.Peer, *out.Proposed)
 	}
-	if out.Place != nil {
-		ctx.Send(a.o.Peer, *out.Place)
-	}
 	if len(out.passedOver) > 0 {
 		ctx.Send(a.o.Peer, PassedOver{IDs: out.passedOver})
 	}

@@ -10,7 +10,7 @@ import (
 // is running. They apply only to a search with Start.Bootstrap.
 //
 // Servers that have never been members elect an empty leader only after waiting firstContactMs for unconnected voters, and dataWaitMs for
-// connected ones that are still loading. A server whose disk is stalled abstains, so only bootstrapExpect makes the others wait for it.
+// connected ones that are still loading. A server whose disk is stalled abstains, so only the first leader waits for it.
 
 // dataWaitMs is how long after the last change of its links a server delays the election of an empty first leader for a connected voter.
 const dataWaitMs = 30_000

@@ -81,8 +81,7 @@ type Output struct {
 	Proposed  *ProposedElsewhere
 	Elsewhere *LeaderElsewhere
 	Mixed     *FollowingMixed
-	Place     *LeaderPlace // of the elected leader, if this server's membership does not list it
-	WakeAt    int64        // monotonic ms when Tick is due, replacing the former one; 0: not before the next input
+	WakeAt    int64 // monotonic ms when Tick is due, replacing the former one; 0: not before the next input
 
 	gone       *LeaderGone
 	passedOver []messages.ServerID // with Elected, if this server leads

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -57,7 +58,6 @@ func withoutWeight() string {
 	return strings.Replace(listOf(1, 2, 3, 4, 5), "version", "group.1=1:2:3:4:5\nweight.5=0\nversion", 1)
 }
 
-// The same rules apply whether or not the leader's configuration lists the same members.
 func TestLeaderIsJoinedOnlyWithAQuorumOfFollowers(t *testing.T) {
 	type ids = []messages.ServerID
 	five := listOf(1, 2, 3, 4, 5)
@@ -72,10 +72,9 @@ func TestLeaderIsJoinedOnlyWithAQuorumOfFollowers(t *testing.T) {
 		"the leader names another":     {servers: ample, change: func(n notifications) { n[0].Vote.Leader = 2 }},
 		"the leader's version differs": {servers: ample, change: func(n notifications) { n[0].Config, n[0].Members = 20, "" }},
 	} {
-		for variant, own := range map[string]string{"same members": five, "other members": listOf(1, 2, 3, 4, 5, 6, 7, 8, 9)} {
-			c.own, c.theirs = own, five
-			t.Run(name+", "+variant, c.run)
-		}
+		c.own = five
+		c.theirs = five
+		t.Run(name, c.run)
 	}
 }
 
@@ -106,30 +105,27 @@ func TestLeaderWithTheSameMembers(t *testing.T) {
 	}
 }
 
-func TestLeaderWithOtherMembersMustBelongToThisEnsemble(t *testing.T) {
-	type ids = []messages.ServerID
-	nine := listOf(1, 2, 3, 4, 5, 6, 7, 8, 9)
-	older := func(n notifications) { n[0].Config = 9 }
-	for name, c := range map[string]joinCase{
-		"a known leader that lists this server": {own: nine, theirs: listOf(1, 4, 5), servers: ids{5, 4}, joins: true},
-		"an older version":                      {own: nine, theirs: listOf(1, 4, 5), servers: ids{5, 4}, change: older},
-		"one of the known voters follows":       {own: listOf(1, 2, 3), theirs: listOf(2, 3, 9), servers: ids{9, 2}, joins: true},
-		"only half of the known voters":         {own: listOf(1, 2, 3, 4), theirs: listOf(3, 4, 9), servers: ids{9, 3}},
-		"a leader without weight":               {own: nine, theirs: withoutWeight(), servers: ids{5, 4, 3, 2}},
-		"an invalid membership":                 {own: nine, theirs: "server.5=", servers: ids{5, 4, 3, 2}},
-	} {
-		t.Run(name, c.run)
-	}
-}
-
 // A server that wrongly reports itself as the leader must not hide a real leader with a higher id.
 func TestUnusableLeaderIsSkipped(t *testing.T) {
-	for name, text := range map[string]string{"same members": listOf(1, 2, 3, 4, 5), "invalid members": "server.2="} {
-		t.Run(name, joinCase{
-			own: listOf(1, 2, 3, 4, 5), theirs: listOf(1, 4, 5), servers: []messages.ServerID{5, 2, 4}, joins: true,
-			change: func(n notifications) {
-				n[1].State, n[1].Vote.Leader, n[1].Members = messages.Leading, 2, text
-			},
-		}.run)
+	five := listOf(1, 2, 3, 4, 5)
+	joinCase{
+		own: five, theirs: five, servers: []messages.ServerID{5, 2, 4, 3}, joins: true,
+		change: func(n notifications) {
+			n[1].State = messages.Leading
+			n[1].Vote.Leader = 2
+		},
+	}.run(t)
+}
+
+// Only this server's own membership decides whether a leader has a quorum.
+func TestLeaderOfOtherMembersIsNotJoined(t *testing.T) {
+	joinCase{own: listOf(1, 2, 3, 4, 5, 6, 7), theirs: listOf(1, 4, 5), servers: []messages.ServerID{5, 4}}.run(t)
+}
+
+func listOf(ids ...messages.ServerID) string {
+	var b strings.Builder
+	for _, id := range ids {
+		fmt.Fprintf(&b, "server.%d=s%d:1:2\n", id, id)
 	}
+	return b.String() + "version=0"
 }

@@ -102,9 +102,6 @@ type (
 	// that leader says so itself. This can't be so while ours is established. It is advice to give the role up and begin an
 	// election, which will end at once; otherwise a timeout does it later.
 	LeaderElsewhere struct{ Leader messages.ServerID }
-	// LeaderPlace comes before *messages.Elected if the leader is none of the members that this server knows: it is a member by its own
-	// configuration, which says where it is.
-	LeaderPlace struct{ Line messages.Member }
 )
 
 // ProposedElsewhere tells that another server has acknowledged members of which this one knows nothing: they may be in effect.

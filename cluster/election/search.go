@@ -120,16 +120,13 @@ func (s *search) wakeAt() int64 {
 
 // joinEstablished decides for a leader that already has a quorum. It returns nil if there is none, or if this server does not join it yet.
 func (s *search) joinEstablished(now int64) *outcome {
-	l := s.servers.leaderToJoin(stance{
-		round: s.outbox.round, candidate: s.proposal.Leader, hasFirstData: s.hasFirstData(), empty: isEmpty(s.settings.own),
-	})
+	l := s.servers.leaderToJoin(stance{round: s.outbox.round, candidate: s.proposal.Leader, hasFirstData: s.hasFirstData()})
 	if l == nil || s.avoids(l, now) {
 		return nil
 	}
 	if l.From == s.proposal.Leader && s.awaitsBetterVote(now) {
 		return nil
 	}
-	s.outbox.pending.Place = s.servers.unlistedLeader(l)
 	return &outcome{vote: l.Vote, round: l.Round}
 }
 

@@ -35,26 +35,13 @@ func RuleOf(m messages.Membership) (Rule, error) {
 	return NewHierarchical(groups, weights)
 }
 
-// Unknown takes the place of a result of Describe for memberships of which there is no record.
-const Unknown = "unknown"
-
 // FirstVersion is the version that an ensemble's first transaction gives to the original list of members.
 const FirstVersion messages.Zxid = 1<<32 | 1
 
-// Listed returns the quorums that a server's configuration has listed, given the stored record and the stored configuration. A new
-// directory, or one of release 0.4, starts the record with its configuration. If that is a later dynamic file, any list may be an old one.
-func Listed(record []string, configured messages.Membership) []string {
-	switch {
-	case len(record) > 0:
-		return record
-	case configured.Version <= FirstVersion:
-		return []string{Describe(configured)}
-	}
-	return []string{Unknown}
-}
+// Same reports whether two memberships have the same voters, groups and weights.
+func Same(a, b messages.Membership) bool { return Describe(a) == Describe(b) }
 
-// Describe returns one line that is equal for memberships with the same voters, groups and weights. Data directories store it, so its
-// format must not change.
+// Describe returns one line with the voters, groups and weights of a membership.
 func Describe(m messages.Membership) string {
 	var words []string
 	for _, id := range m.Voters() {

@@ -22,13 +22,30 @@ func WithDoubts(o Options, faults string) Options {
 }
 
 func readAdvice(at *server) string {
+	if report := statusAt(at); report != nil && report.Verdict == status.Down {
+		return findingsOf(report)
+	}
+	return ""
+}
+
+// statusText returns the findings that a server reports, whatever the verdict.
+func statusText(at *server) string {
+	if report := statusAt(at); report != nil {
+		return findingsOf(report)
+	}
+	return ""
+}
+
+// statusAt returns nil if the run has failed.
+func statusAt(at *server) *status.Report {
 	var report *status.Report
 	q := &asking{deployment: &deployment{World: at.w}}
 	q.report(at, func(r *status.Report) { report = r })
 	at.w.await("the status is reported", time.Minute, func() bool { return report != nil })
-	if report == nil || report.Verdict != status.Down {
-		return ""
-	}
+	return report
+}
+
+func findingsOf(report *status.Report) string {
 	var lines []string
 	for _, f := range report.Findings {
 		lines = append(lines, f.Text, f.Next)

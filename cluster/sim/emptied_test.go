@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// Two of three servers restart without their data and reuse zxids. When they meet the third server, no server adopts anything from the
-// other history, and the conflict is logged.
+// Two of three servers restart without their data and, with bootstrapExpect=2, reuse zxids. When they meet the third server, no server
+// adopts anything from the other history, and the conflict is logged.
 func TestEmptiedMajority(t *testing.T) {
 	const sameZxids = "different data under the same zxids"
 	for name, c := range map[string]struct {
@@ -28,7 +28,7 @@ func TestEmptiedMajority(t *testing.T) {
 			w := newWorld(Options{Seed: 1, serverLog: &log, tune: func(p *plan) {
 				*p = plan{
 					voters: 3, tick: 500 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 100, snapCount: 1000,
-					segmentBytes: 64 << 10, buffer: 64 << 10, delay: 100 * time.Microsecond,
+					segmentBytes: 64 << 10, buffer: 64 << 10, delay: 100 * time.Microsecond, bootstrapExpect: 2,
 				}
 			}})
 			all := w.servers

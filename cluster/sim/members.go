@@ -166,10 +166,7 @@ func (w *World) membersOf(s *server) {
 func (w *World) goesByItsTree(s *server, committed messages.Zxid) {
 	m, err := messages.ParseMembership(w.history.at(messages.ConfigPath, min(s.applied, committed)).data)
 	is := s.life.board.Status().Members
-	if o := w.operator; (s.edited || (o != nil && o.edited)) && is.Lines() == s.configured.Lines() {
-		return // an edited configuration overrides the stored membership
-	}
-	if err == nil && w.plan.reconfig && m.Version > is.Version && !w.failed() {
+	if err == nil && m.Version > is.Version && !w.failed() {
 		w.fail("members", "%s leads with membership version %v, but version %v was committed", s.name, is.Version, m.Version)
 	}
 }

@@ -47,7 +47,6 @@ type operator struct {
 	invariants
 	growing
 	commands *commands
-	edited   bool // the operator has edited the server.N lines, so the membership may be newer than the tree's
 }
 
 func newOperator(w *World, c *commands) *operator {

@@ -33,6 +33,7 @@ func onFiles(name string, fits func(*plan) bool, run func(*operator)) procedure 
 }
 
 func fileProcedures() []procedure {
+	byFiles := func(p *plan) bool { return listed(p) && !p.reconfig }
 	return []procedure{
 		onFiles("cut the power of all", nil, (*operator).cutAllPower),
 		onFiles("wipe a minority", listed, (*operator).wipeMinority),
@@ -42,8 +43,8 @@ func fileProcedures() []procedure {
 		onFiles("roll all back to copies", listed, (*operator).rollBackAll),
 		onFiles("replace disks during a downgrade", listed, (*operator).replaceDuringDowngrade),
 		onFiles("change all addresses", listed, (*operator).changeAddresses),
-		onFiles("resize with a full stop", listed, (*operator).resizeStopped),
-		onFiles("resize with a rolling restart", func(p *plan) bool { return listed(p) && !p.reconfig }, (*operator).resizeRolling),
+		onFiles("resize with a full stop", byFiles, func(o *operator) { o.resize(false) }),
+		onFiles("resize with a rolling restart", byFiles, func(o *operator) { o.resize(true) }),
 		onFiles("rebuild next to an old machine", listed, (*operator).rebuild),
 	}
 }

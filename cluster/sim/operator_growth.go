@@ -77,7 +77,7 @@ func (o *operator) grow() {
 	if o.plan.growth.rival {
 		o.mountRival(rival)
 	}
-	o.mustWin = o.plan.bootstrapExpect > 0 || o.plan.growth.punctual || o.plan.joins
+	o.mustWin = o.plan.bootstrapExpect > 0 || !o.plan.distrustEmpty || o.plan.growth.punctual || o.plan.joins
 	o.startGrown(first)
 	o.resetRefusing()
 	o.plan.faults, o.plan.faultEvery = usual, every

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
@@ -17,7 +18,6 @@ func (o *operator) relist() messages.Membership {
 	for _, s := range o.servers {
 		o.membership.Members = append(o.membership.Members, s.ownLine())
 	}
-	o.edited = true
 	return o.membership
 }
 
@@ -54,74 +54,58 @@ func (o *operator) addMachine(id messages.ServerID) *server {
 	return s
 }
 
-// resize adds or switches off machines until there are n. It returns the added ones, which have the lowest unused ids.
-func (o *operator) resize(n int) (added []*server) {
-	for len(o.servers) > n {
-		s := o.anyServer()
-		o.named[s.id] = true
-		o.switchOff(s)
-	}
-	for id := messages.ServerID(1); len(o.servers) < n; id++ {
-		if !slices.ContainsFunc(o.servers, func(s *server) bool { return s.id == id }) {
-			added = append(added, o.addMachine(id))
-		}
-	}
-	return added
-}
-
-// resizeStopped changes the number of members and changes it back, each time with all of them stopped.
-func (o *operator) resizeStopped() {
+// resize changes the number of members and changes it back. It restarts them one at a time, or all together.
+func (o *operator) resize(rolling bool) {
 	size := len(o.servers)
-	for _, n := range []int{pick(o.rand, 1, 1, 2, 4, 8-size), size} {
-		if o.stopInSync(); o.failed() {
-			return
-		}
-		reused := slices.DeleteFunc(o.resize(n), func(s *server) bool { return o.counted[s.id] == nil })
-		o.configureAll()
-		o.did(o.servers[0], "members edited during a full stop")
-		o.startAll()
-		if 2*len(reused) > n && len(o.plan.faults) > 0 {
-			o.recoverIfAdvised()
-		}
-		o.mustServe("the members were edited")
-		o.proceed()
-	}
-}
-
-// recoverIfAdvised runs troupe recover if the members still name it when they should have served. That can happen to a majority of new
-// machines with the ids of former members: once a fault has interrupted their roll call, no server can prove that it has all writes.
-func (o *operator) recoverIfAdvised() {
-	o.heal()
-	end := o.clock.us + o.plan.waitTimeout().Microseconds()
-	o.waitFor("all members serve", func() bool { return o.allServing() || o.clock.us > end })
-	if !o.allServing() && o.namedCommand() == "troupe recover" {
-		o.did(o.servers[0], "named command run")
-		o.orderRecovery(false)
-	}
-}
-
-// resizeRolling changes the number of members by one and changes it back, while the ensemble serves.
-func (o *operator) resizeRolling() {
-	size := len(o.servers)
-	for _, n := range []int{pick(o.rand, size-1, 4), size} {
+	for _, n := range []int{pick(o.rand, 1, 2, 4, size-1, 8-size), size} {
 		if o.mustServe("the last step"); o.failed() {
 			return
 		}
-		added := o.resize(n)
-		list := o.relist()
-		for _, s := range added {
-			s.configured, s.off = list, false
-		}
-		for _, s := range o.shuffled() {
-			s.kill("is killed to edit its members")
-			s.configured = list
-			s.start()
-			o.did(s, "members edited during a rolling restart")
-			o.demand("the restarted member serves", func() bool { return s.serving() || slices.Contains(added, s) })
-		}
-		o.mustServe("the members were edited")
+		o.editList(n, rolling)
 		o.proceed()
 	}
+}
+
+// editList writes a list of n machines on all machines. The added ones have the lowest unused ids, and the removed ones run until the list
+// is in effect.
+func (o *operator) editList(n int, rolling bool) {
+	removed := o.shuffled()[min(n, len(o.servers)):]
+	for id := messages.ServerID(1); len(o.servers) < n; id++ {
+		if !slices.ContainsFunc(o.servers, func(s *server) bool { return s.id == id }) {
+			o.addMachine(id)
+		}
+	}
+	list := o.relist()
+	for _, s := range removed {
+		o.named[s.id] = true
+		list.Members = slices.DeleteFunc(slices.Clone(list.Members), func(m messages.Member) bool { return m.ID == s.id })
+	}
+	if !rolling {
+		o.stopAll()
+		o.did(o.servers[0], "members edited during a full stop")
+	}
+	for _, s := range o.shuffled() {
+		s.configured = list
+		if rolling {
+			s.kill("is killed to edit its members")
+			s.off = false
+			s.start()
+			o.did(s, "members edited during a rolling restart")
+			o.demand("the restarted member serves", s.serving)
+		}
+	}
+	if !rolling {
+		o.startAll()
+	}
+	lags := func(s *server) bool { return !s.serving() || !quorum.Same(s.life.board.Status().Members, list) }
+	o.demand("the list takes effect", func() bool {
+		return !slices.ContainsFunc(o.servers, func(s *server) bool { return !slices.Contains(removed, s) && lags(s) })
+	})
+	for _, s := range removed {
+		o.switchOff(s)
+	}
+	o.relist()
+	o.mustServe("the members were edited")
 }
 
 // rebuild starts an empty ensemble on all machines but one, and on a new machine. The machine that was left out is switched on later.

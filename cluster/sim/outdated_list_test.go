@@ -70,27 +70,6 @@ func TestOutdatedList(t *testing.T) {
 	}
 }
 
-// An operator who has lost the majority can still list only the survivors. In the current dynamic file, even the original list counts.
-func TestListEditedAfterReconfiguration(t *testing.T) {
-	for _, dynamic := range []bool{false, true} {
-		w := listChanges[0].commit(t)
-		for _, s := range w.servers {
-			s.kill("is killed")
-		}
-		w.servers = w.servers[:2]
-		for _, s := range w.servers {
-			s.edited = true
-			if dynamic {
-				s.configured.Members = w.membership.Members[:3]
-			} else {
-				s.configured = messages.Membership{Members: w.membership.Members[:2]}
-			}
-			s.start()
-		}
-		w.allServe("after the edit")
-	}
-}
-
 // commit returns a world in which the change is in effect. The test fails if that world has failed by its end.
 func (c listChange) commit(t *testing.T) *World {
 	t.Helper()

@@ -53,18 +53,12 @@ var plantedBugs = []plantedBug{
 		}),
 	},
 	{
-		name: "the only voter forgets that it has every write", invariant: guardsYield, procedure: "resize with a full stop",
-		plant: beforeStart(func(s *server, o *cluster.Options) {
-			id := o.Store.Identity()
-			id.Indispensable = false
-			if err := o.Store.SetIdentity(id); err != nil {
-				s.w.fail("harness", "%v", err)
-			}
-		}),
+		name: "an edited list is ignored", invariant: guardsYield, procedure: "resize with a full stop",
+		plant: beforeStart(func(_ *server, o *cluster.Options) { o.Reconfig = true }),
 	},
 	{
 		name: "bootstrapExpect is ignored", invariant: bootstrapOnce,
-		plant: beforeStart(func(_ *server, o *cluster.Options) { o.BootstrapExpect = 0 }),
+		plant: beforeStart(func(_ *server, o *cluster.Options) { o.BootstrapExpect = 1 }),
 	},
 	{
 		name: "automatic removal ignores bootstrapExpect", invariant: silenceIsNotDeath, procedure: "switch machines off", joins: true,
@@ -128,6 +122,9 @@ func (b plantedBug) tune(p *plan) {
 	}
 	if p.bootstrapExpect = p.voters; b.procedure != "" {
 		p.procedures = []string{b.procedure}
+	}
+	if b.invariant == guardsYield {
+		p.reconfig = false
 	}
 	if b.grows {
 		p.growth.enabled, p.bootstrapExpect = true, 0

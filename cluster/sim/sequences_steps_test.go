@@ -1,13 +1,9 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
-	"hash/crc32"
 	"io"
-	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
@@ -25,15 +21,13 @@ type origin struct {
 	reconfig     bool // reconfigEnabled at the first start
 	generated    bool // zoo.cfg is generated at each start, as in a container, so the server's changes to it do not last
 	reconfigured bool // the last two members were added by a reconfiguration
-	of04         bool // the directories are as release 0.4 has left them
-	turnedOff    bool // 0.4 has last run without reconfigEnabled
 }
 
 func (g origin) String() string {
 	text := fmt.Sprint(g.size)
-	for i, set := range []bool{g.reconfig, g.generated, g.reconfigured, g.of04, g.turnedOff} {
+	for i, set := range []bool{g.reconfig, g.generated, g.reconfigured} {
 		if set {
-			text += [...]string{"+reconfig", "+generated", "+reconfigured", "+0.4", "+off"}[i]
+			text += [...]string{"+reconfig", "+generated", "+reconfigured"}[i]
 		}
 	}
 	return text
@@ -41,11 +35,9 @@ func (g origin) String() string {
 
 func origins() (all []origin) {
 	for _, size := range []int{1, 3, 5} {
-		all = append(all, origin{size: size}, origin{size: size, reconfig: true}, origin{size: size, reconfig: true, generated: true},
-			origin{size: size, reconfig: true, of04: true}, origin{size: size, reconfig: true, of04: true, turnedOff: true})
+		all = append(all, origin{size: size}, origin{size: size, reconfig: true}, origin{size: size, reconfig: true, generated: true})
 	}
-	return append(all, origin{size: 3, reconfig: true, reconfigured: true, of04: true},
-		origin{size: 3, reconfig: true, reconfigured: true, of04: true, turnedOff: true})
+	return append(all, origin{size: 3, reconfig: true, reconfigured: true})
 }
 
 // sequence is an ensemble with server.N lines, and what its operator knows and wants. World.servers has the machines that are switched on.
@@ -58,14 +50,6 @@ type sequence struct {
 	written  map[*server]messages.Membership // the list that the operator has last written on a machine
 	original map[*server]messages.Membership // the first such list since the machine was emptied
 	stopped  []*server                       // were switched off to remove them, and still have their data
-	// byEdit has the quorums that the ensemble has left by an edit.
-	byEdit    map[string]bool
-	ranStatic map[*server]bool   // has run with reconfigEnabled off, on the list in its configuration
-	restored  map[*server]bool   // an old file is the last one that the operator has written
-	before    map[*server]string // the quorum that a machine has used before its restart
-	changed   bool               // a reconfiguration or a recovery has changed the voters
-	advice    []string
-	accepted  string // the rule that excuses the outcome, and ends the sequence
 }
 
 func newSequence(g origin, log io.Writer) *sequence {
@@ -80,11 +64,10 @@ func newSequence(g origin, log io.Writer) *sequence {
 		}
 	}
 	w := newWorld(o)
-	w.checksAtEnd, w.operator.edited = true, true
+	w.checksAtEnd = true
 	q := &sequence{
 		operator: w.operator, origin: g, machines: w.servers, intended: g.size, enabled: g.reconfig,
-		written: map[*server]messages.Membership{}, original: map[*server]messages.Membership{}, byEdit: map[string]bool{},
-		ranStatic: map[*server]bool{}, restored: map[*server]bool{}, before: map[*server]string{},
+		written: map[*server]messages.Membership{}, original: map[*server]messages.Membership{},
 	}
 	w.servers = nil
 	for _, s := range q.machines {
@@ -98,19 +81,7 @@ func newSequence(g origin, log io.Writer) *sequence {
 	if g.reconfigured {
 		q.reconfigure(g.size)
 	}
-	if g.of04 {
-		q.enabled = !g.turnedOff
-		q.restart(q.servers, true, q.leaveAs04)
-		q.settleAndWrite()
-	}
 	return q
-}
-
-// leaveAs04 removes what later releases record in the membership file.
-func (q *sequence) leaveAs04(s *server) {
-	name := path.Join(troupeDir, persistence.MembershipFile)
-	text, _, _ := bytes.Cut(s.contents(name), []byte("# "))
-	q.must(disk.WriteFileAtomic(s.disk, name, fmt.Appendf(nil, "%scrc32c=%08x\n", text, crc32.Checksum(text, disk.Castagnoli))))
 }
 
 // list returns server.N lines for the first n machines.
@@ -122,10 +93,11 @@ func (q *sequence) list(n int) (m messages.Membership) {
 }
 
 func (q *sequence) write(s *server, list messages.Membership) {
-	q.written[s], s.configured, q.restored[s] = list, list, false
+	q.written[s] = list
+	s.configured = list
 }
 
-// launch starts stopped machines, and checks their quorums before they can hear from each other.
+// launch starts stopped machines, and returns before they can hear from each other.
 func (q *sequence) launch(machines []*server) {
 	for _, s := range machines {
 		if q.origin.generated {
@@ -145,15 +117,11 @@ func (q *sequence) restart(machines []*server, together bool, change func(*serve
 	}
 	for group := range slices.Chunk(slices.Clone(machines), size) {
 		for _, s := range group {
-			q.before[s] = quorum.Describe(s.life.board.Status().Members)
-			if s.withoutReconfig && q.before[s] == quorum.Describe(s.configured) {
-				q.ranStatic[s] = true
-			}
 			s.kill("is killed for a restart")
 			change(s)
 		}
 		q.launch(group)
-		q.checkQuorums(group)
+		q.checkQuorums()
 		q.settles(2 * time.Second)
 	}
 }
@@ -162,7 +130,7 @@ func (q *sequence) switchOnEmpty(machines []*server, list messages.Membership) {
 	for _, s := range machines {
 		s.disk, s.volume, s.off, s.applied, s.formerConfigs = disk.NewMemFS(), &volume{}, false, 0, nil
 		q.write(s, list)
-		q.original[s], q.ranStatic[s] = list, false
+		q.original[s] = list
 	}
 	q.stopped = slices.DeleteFunc(q.stopped, func(s *server) bool { return slices.Contains(machines, s) })
 	q.servers = append(slices.Clone(q.servers), machines...)
@@ -193,7 +161,6 @@ func (q *sequence) settleAndWrite() {
 	if q.leader() != nil && !q.failed() {
 		q.createNodes(1)
 	}
-	q.readAdvice()
 }
 
 // voters returns the quorum of the leader, or "" if there is none.
@@ -204,51 +171,82 @@ func (q *sequence) voters() string {
 	return ""
 }
 
-// asIntended reports whether every machine serves, and uses the intended voters.
+// asIntended reports whether the intended voters serve at their addresses, and are the only voters.
 func (q *sequence) asIntended() bool {
-	return !slices.ContainsFunc(q.servers, func(s *server) bool {
-		return !s.serving() || quorum.Describe(s.life.board.Status().Members) != quorum.Describe(q.list(q.intended))
+	return !slices.ContainsFunc(q.machines[:q.intended], func(s *server) bool {
+		return !s.serving() || s.life.board.Status().Members.Lines() != q.list(q.intended).Lines()
 	})
 }
 
-// relist writes a list of n machines, in the order of the manual: it stops the removed ones first, and starts the added ones last.
-func (q *sequence) relist(n int, together, move bool) {
-	before, from := q.voters(), q.intended
-	if move {
-		for _, s := range q.machines {
-			s.portOffset = 1 - s.portOffset
-		}
-	}
-	q.intended, q.byEdit[before] = n, true
-	q.stopped = append(q.stopped, q.switchOffFrom(n)...)
+// edit writes the intended list on every machine, restarts those that run, and starts the new ones. It stops the removed ones once the
+// list is in effect. That is the procedure in the manual.
+func (q *sequence) edit(n int, together bool) {
+	q.intended = n
 	q.restart(q.servers, together, func(s *server) { q.write(s, q.list(n)) })
-	if n > from {
-		q.switchOnEmpty(q.machines[from:n], q.list(n))
-	}
+	q.switchOnEmpty(q.switchedOff(n), q.list(n))
 	q.settleAndWrite()
-	if q.voters() == before {
-		delete(q.byEdit, before)
+	if q.asIntended() {
+		q.stopRemoved()
 	}
+}
+
+// switchedOff returns those of the first n machines that are switched off.
+func (q *sequence) switchedOff(n int) []*server {
+	return slices.DeleteFunc(slices.Clone(q.machines[:n]), func(s *server) bool { return slices.Contains(q.servers, s) })
+}
+
+func (q *sequence) stopRemoved() {
+	q.switchOffFrom(q.intended)
+	q.stopped = nil
+	q.settles(20 * time.Second)
+}
+
+func (q *sequence) move(together bool) {
+	for _, s := range q.machines {
+		s.portOffset = 1 - s.portOffset
+	}
+	q.edit(q.intended, together)
+}
+
+// shrinkStoppingFirst stops two machines before it writes the shorter list.
+func (q *sequence) shrinkStoppingFirst() {
+	q.stopped = append(q.stopped, q.switchOffFrom(q.intended-2)...)
+	q.edit(q.intended-2, false)
+}
+
+// growCutOff starts two new machines with the longer list, while they cannot reach the others.
+func (q *sequence) growCutOff() {
+	q.intended += 2
+	added := q.switchedOff(q.intended)
+	var names []string
+	for _, s := range added {
+		names = append(names, s.name)
+	}
+	q.net.Partition(names, q.names(func(*server) bool { return true }))
+	q.switchOnEmpty(added, q.list(q.intended))
+	q.pass(8 * time.Second)
+	if slices.ContainsFunc(added, (*server).serving) {
+		q.fail(bootstrapOnce, "new servers serve without any member of the ensemble")
+	}
+	q.net.HealAll()
+	q.settleAndWrite()
 }
 
 func (q *sequence) toggle(together bool) {
-	before := q.voters()
 	q.enabled = !q.enabled
 	q.restart(q.servers, together, func(*server) {})
 	q.settleAndWrite()
-	if before != "" && q.voters() != before && q.asIntended() { // an edit that was overruled has now taken effect
-		q.byEdit[before] = true
-	}
 }
 
-// putBack restores the first list on some machines.
-func (q *sequence) putBack(machines []*server, together bool) {
-	q.restart(machines, together, func(s *server) {
-		q.write(s, q.original[s])
-		q.restored[s] = true
-	})
+// rewrite gives some machines another list, which the operator does not intend.
+func (q *sequence) rewrite(machines []*server, together bool, list func(*server) messages.Membership) {
+	q.restart(machines, together, func(s *server) { q.write(s, list(s)) })
 	q.settleAndWrite()
 }
+
+func (q *sequence) oldFile(s *server) messages.Membership { return q.original[s] }
+
+func ownLineOnly(s *server) messages.Membership { return messages.Membership{}.With(s.ownLine()) }
 
 func (q *sequence) hasOldFile(s *server) bool {
 	return quorum.Describe(q.original[s]) != quorum.Describe(q.written[s]) || quorum.Describe(q.original[s]) != quorum.Describe(s.configured)
@@ -261,8 +259,7 @@ func (q *sequence) request(change messages.MembershipChange) {
 		q.fail(hasNextStep, "there is no leader for the reconfiguration %+v", change)
 		return
 	}
-	delete(q.byEdit, q.voters())
-	q.changed, change.Expected = true, -1
+	change.Expected = -1
 	leader.life.changeMembers(change, func(_ messages.Membership, err error) {
 		done = true
 		if err != nil {
@@ -300,34 +297,9 @@ func (q *sequence) reconfigure(n int) {
 	q.settleAndWrite()
 }
 
-// addAtOnce makes all machines that are switched on voters. The reconfiguration is a term's first transaction, so its version looks like
-// the one that a leader gives to a list.
-func (q *sequence) addAtOnce() {
-	if q.asIntended() {
-		q.switchOnEmpty(q.machines[q.intended:q.intended+2], q.list(q.intended+2))
-		q.intended += 2
-		q.settleAndWrite()
-	}
-	q.restart([]*server{q.leader()}, true, func(*server) {})
-	var lines []string
-	for _, s := range q.servers {
-		lines = append(lines, fmt.Sprintf("server.%d=%s", s.id, q.addressOf(s)))
-	}
-	q.request(messages.MembershipChange{Joining: strings.Join(lines, ",")})
-	q.settleAndWrite()
-}
-
-// mayAddAtOnce requires three voters, because two empty servers would form an ensemble of their own next to one.
-func (q *sequence) mayAddAtOnce() bool {
-	voters := len(strings.Fields(q.voters()))
-	overruled := voters < q.intended && len(q.names((*server).serving)) == q.intended
-	return q.enabled && voters >= 3 && (overruled || (q.asIntended() && q.intended+2 <= maxMachines))
-}
-
 // loseMajority destroys the last machines, and recovers. If they return, they are empty and have a list of all members.
 func (q *sequence) loseMajority(theyReturn bool) {
 	survivors, list := max((q.intended-1)/2, 1), q.leader().life.board.Status().Members
-	delete(q.byEdit, q.voters())
 	lost := q.switchOffFrom(survivors)
 	q.stopped = nil
 	q.await("the survivors stop serving", time.Minute, func() bool { return !slices.ContainsFunc(q.servers, (*server).serving) })
@@ -345,7 +317,7 @@ func (q *sequence) recoverQuorum() {
 	obstacle := ""
 	for attempt := 0; attempt < 10 && q.leader() == nil && !q.failed(); attempt++ {
 		q.pass(time.Second)
-		obstacle = q.runRecover(q.servers[0], false, func(*persistence.RecoveryOrder) { q.changed = true })
+		obstacle = q.runRecover(q.servers[0], false, func(*persistence.RecoveryOrder) {})
 		q.settles(5 * time.Second)
 	}
 	if q.leader() == nil {
@@ -361,29 +333,33 @@ type step struct {
 }
 
 func operatorSteps() []step {
-	always, serves := func(*sequence) bool { return true }, (*sequence).asIntended
-	mayReconfigure := func(q *sequence) bool { return q.enabled && q.asIntended() }
+	always := func(*sequence) bool { return true }
+	serves := func(q *sequence) bool { return q.asIntended() && len(q.servers) == q.intended }
+	mayReconfigure := func(q *sequence) bool { return q.enabled && serves(q) }
 	all := []step{
 		{"add", func(q *sequence) bool { return mayReconfigure(q) && q.intended < maxMachines },
 			func(q *sequence) { q.reconfigure(q.intended + 1) }},
-		{"add-at-once", (*sequence).mayAddAtOnce, (*sequence).addAtOnce},
 		{"remove", func(q *sequence) bool { return mayReconfigure(q) && q.intended > 1 }, func(q *sequence) { q.reconfigure(q.intended - 1) }},
 		{"recover", func(q *sequence) bool { return serves(q) && q.intended > 1 }, func(q *sequence) { q.loseMajority(false) }},
 		{"recover-and-return", func(q *sequence) bool { return serves(q) && q.intended > 1 }, func(q *sequence) { q.loseMajority(true) }},
 		{"advice", func(q *sequence) bool { return !serves(q) }, (*sequence).followAllAdvice},
 		{"old-file-on-few", func(q *sequence) bool { return len(q.servers) > 2 && q.hasOldFile(q.servers[0]) },
-			func(q *sequence) { q.putBack(q.servers[:(len(q.servers)-1)/2], true) }},
+			func(q *sequence) { q.rewrite(q.servers[:(len(q.servers)-1)/2], true, q.oldFile) }},
+		{"own-line-on-one", func(q *sequence) bool { return len(q.servers) > 1 },
+			func(q *sequence) { q.rewrite(q.servers[:1], true, ownLineOnly) }},
+		{"more-cut-off", func(q *sequence) bool { return serves(q) && q.intended+2 <= maxMachines }, (*sequence).growCutOff},
+		{"fewer-stopped-first", func(q *sequence) bool { return q.intended > 2 }, (*sequence).shrinkStoppingFirst},
 	}
 	for _, together := range []bool{false, true} {
 		how := map[bool]string{false: "-singly", true: "-together"}[together]
 		for _, s := range []step{
 			{"restart", always, func(q *sequence) { q.restart(q.servers, together, func(*server) {}); q.settleAndWrite() }},
 			{"toggle", always, func(q *sequence) { q.toggle(together) }},
-			{"more", func(q *sequence) bool { return q.intended+2 <= maxMachines }, func(q *sequence) { q.relist(q.intended+2, together, false) }},
-			{"fewer", func(q *sequence) bool { return q.intended > 2 }, func(q *sequence) { q.relist(q.intended-2, together, false) }},
-			{"move", serves, func(q *sequence) { q.relist(q.intended, together, true) }},
+			{"more", func(q *sequence) bool { return q.intended+2 <= maxMachines }, func(q *sequence) { q.edit(q.intended+2, together) }},
+			{"fewer", func(q *sequence) bool { return q.intended > 2 }, func(q *sequence) { q.edit(q.intended-2, together) }},
+			{"move", serves, func(q *sequence) { q.move(together) }},
 			{"old-file", func(q *sequence) bool { return slices.ContainsFunc(q.servers, q.hasOldFile) },
-				func(q *sequence) { q.putBack(q.servers, together) }},
+				func(q *sequence) { q.rewrite(q.servers, together, q.oldFile) }},
 		} {
 			applies := func(q *sequence) bool { return (together || len(q.servers) > 1) && s.applies(q) }
 			all = append(all, step{s.name + how, applies, s.take})

@@ -24,6 +24,7 @@ var (
 	sequenceSeed   = flag.Uint64("sequences.seed", 1, "seed of the sample")
 	sequenceOnly   = flag.String("sequences.only", "", "instead, run the sequence with this name, and print the servers' logs")
 	sequenceFile   = flag.String("sequences.journal", "", "file that keeps the results, so that an interrupted enumeration resumes")
+	rolloutSeeds   = flag.Uint64("rollouts", 3, "number of seeds of TestListRollouts")
 )
 
 // route is an origin and the steps from it.
@@ -61,13 +62,13 @@ func (r route) travel(log io.Writer) routeEnd {
 		}
 	}
 	if !q.failed() {
-		q.checkQuorums(nil)
+		q.checkQuorums()
 		a.state, a.next = sha256.Sum256([]byte(q.state())), slices.DeleteFunc(operatorSteps(), func(s step) bool { return !s.applies(q) })
 	}
 	if !q.failed() && !q.asIntended() {
 		a.outcome = "intended voters after the advice"
-		if last := len(r.steps) - 1; !q.enabled && !q.changed && last >= 0 && isEdit(r.steps[last]) {
-			q.fail(staticEditCount, "the voters are %q instead of the first %d, and %v serve", q.voters(), q.intended, q.names((*server).serving))
+		if last := len(r.steps) - 1; !q.enabled && last >= 0 && isEdit(r.steps[last]) && q.leader() != nil {
+			q.fail(editCounts, "the voters are %q instead of the first %d, and %v serve", q.voters(), q.intended, q.names((*server).serving))
 		}
 		q.followAllAdvice()
 	}
@@ -78,17 +79,16 @@ func (r route) travel(log io.Writer) routeEnd {
 	for _, s := range q.machines {
 		s.kill("is killed")
 	}
-	switch {
-	case q.accepted != "":
-		a.outcome, a.next = "accepted: "+q.accepted, nil
-	case q.failed():
+	if q.failed() {
 		a.outcome, a.next, a.problem = "failed", nil, fmt.Sprintf("-sequences.only %v violates %s: %s", r, q.property, q.reason)
 	}
 	return a
 }
 
+// isEdit reports whether a step follows the procedure in the manual.
 func isEdit(s step) bool {
-	return strings.HasPrefix(s.name, "more") || strings.HasPrefix(s.name, "fewer") || strings.HasPrefix(s.name, "move")
+	verb, how, _ := strings.Cut(s.name, "-")
+	return slices.Contains([]string{"more", "fewer", "move"}, verb) && (how == "singly" || how == "together")
 }
 
 // travelAll runs routes on all CPUs, and reports each problem at once. It begins with the last ones, whose origins are the most complex.
@@ -149,16 +149,13 @@ func TestMembershipSequences(t *testing.T) {
 // TestMembershipRegressions runs the longer sequences that have failed.
 func TestMembershipRegressions(t *testing.T) {
 	for _, name := range []string{
-		"1/toggle-together/add",
-		"3+reconfig+reconfigured+0.4/old-file-on-few/toggle-singly",
-		"3+reconfig+reconfigured+0.4+off/recover-and-return/more-singly/fewer-singly",
-		"5+reconfig+0.4+off/recover-and-return/move-singly/move-together",
-		"3+reconfig+generated/more-singly/add-at-once/old-file-on-few/toggle-together",
-		"5+reconfig+0.4+off/recover-and-return/fewer-singly/more-together",
-		"5/recover/more-singly/old-file-on-few",
-		"5+reconfig+0.4+off/recover/recover/more-together/more-together",
-		"5+reconfig+generated/fewer-singly/toggle-singly/recover/old-file-together",
-		"5+reconfig+generated/remove/toggle-singly/more-singly/old-file-on-few",
+		"3/more-singly/old-file-on-few",
+		"3/own-line-on-one",
+		"1/more-cut-off",
+		"5+reconfig/recover/add/toggle-singly/more-together",
+		"5/recover/move-singly/recover/restart-together",
+		"3+reconfig/recover/move-together/more-together/restart-together",
+		"1+reconfig+generated/add/more-together/more-singly/toggle-together",
 	} {
 		travelAll(t, []route{parseRoute(t, name)}, nil)
 	}

@@ -49,7 +49,6 @@ type server struct {
 
 	writableConfig  bool                  // it rewrites its configuration after a reconfiguration
 	withoutReconfig bool                  // its configuration lacks reconfigEnabled, regardless of the plan
-	edited          bool                  // a test has edited its list
 	formerConfigs   []messages.Membership // the lists that it has overwritten, starting with the original
 
 	// myid is the id that a server with --join asks for until it has joined; 0: any.
@@ -258,10 +257,11 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 	if s.withoutReconfig {
 		o.Reconfig, l.options.Prep.ReconfigEnabled = false, false
 	}
+	if !p.joins { // with --join a server has waited for the others before it became a member
+		o.BootstrapExpect = p.bootstrapExpect
+	}
 	if op := s.w.operator; op != nil {
-		if o.SeekVote = p.joins; !p.joins { // with --join a server has waited for the others before it became a member
-			o.BootstrapExpect = p.bootstrapExpect
-		}
+		o.SeekVote = p.joins
 		op.commands.starting(s, &o)
 	}
 	l.peer, err = l.rt.System.Root.SpawnNamed(cluster.NewPeer(l.rt, o, &l.view), cluster.PeerName())

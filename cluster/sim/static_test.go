@@ -33,7 +33,6 @@ func TestConfiguredMembersChange(t *testing.T) {
 		"five to three, the leaving ones stop last": {
 			steps(five, five...), append(steps(three, three...), staticStep{stop: 5}, staticStep{stop: 4}),
 		},
-		// This is unsafe if the network is partitioned at that moment. Without a partition, the existing leader must be found.
 		"three to five, a majority of the new list at once": {
 			steps(three, three...), []staticStep{{start: 1, list: five, more: true}, {start: 4, list: five, more: true}, {start: 5, list: five}},
 		},
@@ -51,6 +50,7 @@ func TestConfiguredMembersChange(t *testing.T) {
 				for _, s := range c.after {
 					w.take(all, s)
 					if !s.more {
+						w.pass(time.Second) // a leader that the list removes transfers its leadership
 						w.allServe(fmt.Sprintf("after %+v", s))
 					}
 				}

@@ -49,7 +49,8 @@ const (
 func (d *deployment) environment(s *server) *command.Environment {
 	l, p, c := s.life, &d.plan, config.Default()
 	c.Session.Tick, c.Ensemble.InitLimit, c.Ensemble.SyncLimit = p.tick, p.initLimit, p.syncLimit
-	c.Ensemble.LeaderServes, c.Ensemble.ReconfigEnabled = !p.leaderRefuses, p.reconfig
+	c.Ensemble.LeaderServes = !p.leaderRefuses
+	c.Ensemble.ReconfigEnabled = p.reconfig && !s.withoutReconfig
 	env := &command.Environment{Config: c, Runtime: l.rt, View: l.view.Load, Board: l.board, Store: l.store}
 	if d.misreport != nil {
 		d.misreport(s, env)

@@ -203,6 +203,7 @@ func (a *leaderActor) look(now int64) {
 	}
 	a.core.digests.compare(now)
 	a.core.features.maintain()
+	a.core.lists.tick(now)
 	a.publishStatus()
 }
 
@@ -240,6 +241,8 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 		a.core.roster.stored(w.server, m, now)
 	case *messages.MemberFeatures:
 		a.core.features.reported(w.server, m)
+	case *messages.MemberList:
+		a.core.lists.reported(w.server, m)
 	case *messages.SessionMoves:
 		a.core.movesReported(w.server, m)
 	case *messages.DiskWait:

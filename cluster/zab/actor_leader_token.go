@@ -27,7 +27,7 @@ func (a *leaderActor) refuseWithoutToken(ctx actor.Context, m link.Accepted) boo
 		return false
 	}
 	l, id := a.core, m.Peer.From
-	line, listed := l.members.Member(id)
+	line, listed := l.lists.located().Member(id)
 	if !listed && l.change != nil {
 		line, listed = l.change.members.Member(id)
 	}

@@ -67,7 +67,10 @@ func (a *leaderActor) finish(m Finish, now int64) {
 
 func (a *leaderActor) sendToPrep(ctx actor.Context, msg any) {
 	order, ok := msg.(prepOrder)
+	_, changesMembers := msg.(stage.ChangeMembers)
 	switch {
+	case changesMembers:
+		ctx.Send(a.links.Prep(), msg)
 	case !ok:
 		ctx.Send(a.links.Writes, msg)
 	case order.hold:

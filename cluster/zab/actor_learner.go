@@ -109,6 +109,9 @@ type LearnerStart struct {
 	Leader            link.Destination // where it takes learners
 	State             *persistence.Recovered
 	Features          messages.MemberFeatures // reported to a leader that requests them
+	List              string                  // the members that this server requests, or ""; see member_list.go
+	// Unstored is the membership that this server must store before it promises an epoch, or nil.
+	Unstored *persistence.Memberships
 	// Standalone is nil unless the history ends with standalone transactions that no quorum has.
 	Standalone *persistence.StandaloneRun
 	Differs    bool // this server does not vote, because its data has conflicted with the ensemble's

@@ -74,7 +74,7 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, *messages.MemberFeatures,
 		syncPlanned, wantSlot:
 		a.toLeader(ctx, a.named(m))
-	case *messages.SessionMoves, *messages.DiskWait:
+	case *messages.SessionMoves, *messages.DiskWait, *messages.MemberList:
 		a.toLeader(ctx, m)
 	case *messages.NewLeaderAck, *messages.Truncated, *messages.SnapCredit:
 		a.syncProgress(ctx, m)
@@ -127,7 +127,8 @@ func (a *learnerHandlerActor) syncProgress(ctx actor.Context, msg any) {
 func forLink(msg any) any {
 	switch m := msg.(type) {
 	case featureList:
-		return &messages.MemberFeatures{Own: messages.FeatureSessionMoves | messages.FeatureDiskWaits, Entries: m}
+		accepted := messages.FeatureSessionMoves | messages.FeatureDiskWaits | messages.FeatureMemberLists
+		return &messages.MemberFeatures{Own: accepted, Entries: m}
 	case movesForLearner:
 		return m.SessionMoves
 	case faultShared:

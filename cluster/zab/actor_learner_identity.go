@@ -31,6 +31,9 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 			a.featuresSent, a.leaderKeepsMoves = true, m.Own&messages.FeatureSessionMoves != 0
 			a.leaderComparesDisks = m.Own&messages.FeatureDiskWaits != 0
 			ctx.Send(a.link, &own)
+			if a.start.List != "" && m.Own&messages.FeatureMemberLists != 0 {
+				ctx.Send(a.link, &messages.MemberList{Lines: a.start.List})
+			}
 		}
 		ctx.Send(a.peer, &SaveFeatures{Generation: a.generation, Entries: m.Entries})
 	case *messages.DigestQuery:

@@ -78,6 +78,11 @@ func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) err
 		a.loseLeader(ctx, EndedOther, err.Error()) // An outdated leader has changed nothing here, so clients can wait for the next one.
 		return nil
 	}
+	if members := a.start.Unstored; members != nil {
+		if err := a.env.Store.SetMembership(*members); err != nil {
+			return err
+		}
+	}
 	if fresh {
 		if err := a.env.Store.SetEpoch(persistence.AcceptedEpochFile, m.Epoch); err != nil {
 			return err

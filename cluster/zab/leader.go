@@ -88,6 +88,7 @@ type Leader struct {
 	roster   leaderRoster
 	digests  leaderDigests
 	features leaderFeatures
+	lists    memberLists
 	health   leaderHealth
 }
 
@@ -175,7 +176,8 @@ type LeaderMembers struct {
 	Proposed messages.Membership // a change in this server's history that may not be committed; Version 0: there is none
 	Rules    []quorum.Rule       // of the one and, if there is a change, the other
 	Recovery *messages.RecoveryMark
-	Identity *LeaderIdentity // nil: the leader maintains no roster and compares no digests
+	Identity *LeaderIdentity     // nil: the leader maintains no roster and compares no digests
+	List     messages.Membership // that this server requests; see member_list.go
 }
 
 // NewLeader makes the core of a server that has been elected and whose own state is (current, last). accepted is the
@@ -193,6 +195,7 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}
 	}
 	l.roster.leader, l.digests.leader, l.features.leader = l, l, l
+	l.lists = memberLists{leader: l, own: m.List}
 	l.preference = leaderPreference{leader: l, backoffs: &preferBackoffs{}}
 	l.offers = leaderOffers{leader: l, latest: map[messages.ServerID]messages.Zxid{}}
 	l.health = leaderHealth{leader: l, lagged: map[messages.ServerID]bool{}}

@@ -85,7 +85,7 @@ func (r *leaderRoster) awaitsCopies() bool {
 }
 
 // addedWithoutData reports whether this server was added to an existing ensemble and has never had its history. It may vote, but must not
-// lead: after configurations were edited, such servers can be a quorum without any of the former members.
+// lead: until they have learned the membership, such servers can be a quorum of their own list.
 func (r *leaderRoster) addedWithoutData() bool {
 	l := r.leader
 	e, listed := roster.Entry(r.current, l.self)

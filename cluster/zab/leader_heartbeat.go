@@ -280,7 +280,7 @@ func (l *Leader) Status() (s LeaderStatus) {
 		}
 		s.Learners = append(s.Learners, LearnerStatus{
 			ID: x.id, Observer: x.observer, Synced: l.inSync(x), Acked: acked, HeardUs: x.heard, DiskFull: x.full,
-			Address: l.remotes[x.id],
+			Address: l.remotes[x.id], List: x.list,
 		})
 	})
 	s.PendingSyncs = len(l.syncs.waiting) + len(l.syncs.next)

@@ -30,6 +30,7 @@ type learnerState struct {
 	learnerMoves
 	id       messages.ServerID
 	observer bool
+	list     messages.Membership // that it requests; see member_list.go
 	phase    learnerPhase
 	accepted uint32        // its acceptedEpoch when it connected
 	lastZxid messages.Zxid // the end of its history before the synchronization
@@ -202,7 +203,6 @@ func (l *Leader) progress(now int64) {
 		return
 	}
 	if e := l.establishing; e != nil {
-		e.endIfRollCallNeeded()
 		e.complete(now)
 		return
 	}

@@ -116,6 +116,7 @@ func (l *Leader) takeEffect() {
 	l.members, l.text = l.change.members, l.change.members.String()
 	l.rules = l.rules[len(l.rules)-1:]
 	l.change = nil
+	l.lists.changed()
 	l.roster.maintain()
 }
 
@@ -131,8 +132,8 @@ func (l *Leader) newestMembers() messages.Zxid {
 // transfers its leadership. When there is no successor at the moment it leaves all the same, but not before the commit has come to a
 // quorum: the next leader would first have to find out about it.
 func (l *Leader) considerLeaving(was messages.Membership, now int64) {
-	before, _ := was.Member(l.self)
-	after, _ := l.members.Member(l.self)
+	before, _ := was.At(l.lists.own).Member(l.self)
+	after, _ := l.lists.located().Member(l.self)
 	switch {
 	case !l.rules[0].MayLead(l.self):
 		l.leaving.reason = fmt.Sprintf("reconfiguration %v removes this server's vote", l.members.Version)
@@ -199,5 +200,6 @@ func (l *Leader) tellFollowers() {
 	}
 	slices.Sort(servers)
 	slices.Sort(observers)
-	l.send(ToPrep, 0, &messages.Followers{Servers: servers, Observers: observers})
+	l.send(ToPrep, 0, &messages.Followers{Servers: servers, Observers: observers, Outsiders: l.lists.outsiders()})
+	l.lists.decide()
 }

@@ -1,10 +1,7 @@
 package zab
 
 import (
-	"slices"
-
 	"github.com/troupekeeper/troupe/cluster/internal/roster"
-	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -44,7 +41,7 @@ func (c *rollCall) checkPromises() bool {
 		return false
 	}
 	roll := roster.Roll{
-		Roster: l.roster.current, Members: l.members, Rules: l.rules,
+		Roster: l.roster.current, Members: l.lists.located(), Rules: l.rules,
 		Present: map[messages.ServerID]*messages.Credentials{l.self: &l.roster.Credentials},
 	}
 	l.each(func(s *learnerState) {
@@ -103,34 +100,6 @@ func (e *establishment) continueRollCall() bool {
 	}
 	e.roll = nil
 	return true
-}
-
-// endIfRollCallNeeded ends a term that can never be established, because too few of the voters have admitted directories. That happens
-// when an edited list adds a majority: empty servers may vote until the leader has entered their ids in the roster. The next election
-// then waits for all voters, and starts a roll call. Admitting such servers before entering them would avoid that, but an outdated member
-// and wiped ones could then replace the majority that has the latest writes.
-func (e *establishment) endIfRollCallNeeded() {
-	l, r := e.leader, &e.leader.roster
-	if e.roll != nil || e.step != awaitingHistories || !r.current.Confirmed || !r.settled() {
-		return
-	}
-	mayVote := func(id messages.ServerID) bool {
-		if s := l.learners[id]; s != nil {
-			return !s.isNew
-		}
-		entry, _ := roster.Entry(r.current, id)
-		return id == l.self || entry.Directory != 0
-	}
-	// A new voter takes part in a roll call only once it has the roster, which it receives after the data.
-	waiting, copying := false, false
-	l.each(func(s *learnerState) {
-		if s.isNew && l.voter(s.id) {
-			waiting, copying = true, copying || s.phase < learnerSynced || s.saved != r.published.Serial
-		}
-	})
-	if waiting && !copying && slices.ContainsFunc(l.rules, func(rule quorum.Rule) bool { return !rule.Quorum(mayVote) }) {
-		l.end("too few voters have admitted data directories, so the new ones can be admitted only while every voter is present")
-	}
 }
 
 // endIfVoterLeft ends a roll call that has chosen its epoch if a voter disconnects. That voter could return with another directory.

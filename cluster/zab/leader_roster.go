@@ -203,7 +203,7 @@ func (r *leaderRoster) completeChanges() {
 // enterMembers brings the roster entries up to date with the membership and the learners.
 func (r *leaderRoster) enterMembers() {
 	l := r.leader
-	for _, m := range l.members.Members {
+	for _, m := range l.lists.located().Members {
 		if len(m.Addresses) == 0 {
 			continue
 		}

@@ -78,6 +78,8 @@ type LearnerStatus struct {
 	Received      int64 // messages since it connected
 	Sent          int64
 	Requests      int64 // requests of its clients among those
+
+	List messages.Membership // the members that it requests; empty if it requests none
 }
 
 // StatusReporter is told what a role is doing, for commands and metrics.

@@ -118,6 +118,7 @@ var registered = []struct {
 	{158, messages.TokenProof{}},
 	{159, messages.DiskWait{}},
 	{160, messages.Offer{}},
+	{161, messages.MemberList{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

@@ -38,7 +38,8 @@ var dataGroup = &keyGroup{
 		keyBool("db.autocreate", "true", func(c *Config) any { return &c.Data.Autocreate },
 			"If false, a member with missing or incomplete data does not vote until it has synchronized with a leader. This applies even to a new "+
 				"member that has never contacted its ensemble. To bootstrap a new ensemble, create a file named `initialize` in dataDir on all "+
-				"members. That file lets an empty member vote, and is removed once the member has data."),
+				"members. That file lets an empty member vote, and a majority of such members found an ensemble. It is removed once the member "+
+				"has data."),
 		keyBool("datadir.autocreate", "true", func(c *Config) any { return &c.Data.DirAutocreate },
 			"Creates dataDir and dataLogDir if they do not exist. If false, a missing directory is an error, which protects against starting "+
 				"without a mounted disk."),

@@ -28,8 +28,8 @@ var ensembleGroup = &keyGroup{
 			"If true, a configuration with a single server runs standalone, and a reconfiguration must leave at least two voters. If false, a "+
 				"single server forms an ensemble to which more members can be added."),
 		keyBool("reconfigEnabled", "false", func(c *Config) any { return &c.Ensemble.ReconfigEnabled },
-			"Enables dynamic reconfiguration by clients that have WRITE permission on /zookeeper/config. The membership is stored in the data "+
-				"directory, and the configuration file is updated to match. This key must have the same value on all members."),
+			"Enables dynamic reconfiguration by clients that have WRITE permission on /zookeeper/config. The configuration file is then "+
+				"updated to match, and edits of its voters are ignored. This key must have the same value on all members."),
 		keyWord("peerType", "participant", []string{"participant", "observer"}, nil,
 			"Role of this server: a voting participant or a non-voting observer. It must match this server's server.N line."),
 	},

@@ -335,11 +335,14 @@ func (l *loader) validateEnsemble() {
 		l.problems = append(l.problems, Problem{Source: myidPath, Text: "invalid server id 0; allowed in an ensemble: 1 to 255"})
 	} else if !ok {
 		text := fmt.Sprintf("this server's id is %d, but there is no server.%d line", e.MyID, e.MyID)
-		if !e.ReconfigEnabled {
+		switch {
+		case e.ReconfigEnabled:
+			l.warnings = append(l.warnings, Warning{Source: myidPath, Text: text + "; it must be added by a reconfiguration"})
+		case l.hasData(c.Data.Dir):
+			l.warnings = append(l.warnings, Warning{Source: myidPath, Text: text + "; it leaves the ensemble when that list takes effect"})
+		default:
 			l.problems = append(l.problems, Problem{Source: myidPath, Text: text})
-			return
 		}
-		l.warnings = append(l.warnings, Warning{Source: myidPath, Text: text + "; it must be added by a reconfiguration"})
 	}
 }
 

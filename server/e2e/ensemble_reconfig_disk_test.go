@@ -153,39 +153,3 @@ func TestConfigurationFilesFollowTheMembers(t *testing.T) {
 	m.Restart()
 	awaitMembers(t, m, members)
 }
-
-// A person who has lost most members for good writes the rest into the configuration; that counts, though the data folder
-// knows others.
-func TestMembersWrittenByHandCount(t *testing.T) {
-	slowtest.Mark(t)
-	t.Parallel()
-	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys(changeable...)})
-	ctx := servertest.Context(t)
-	c := e.Members[0].Connect()
-	if _, err := c.Create(ctx, "/before", nil, client.Persistent); err != nil {
-		t.Fatal(err)
-	}
-	_, stat := reconfigure(t, c, client.Reconfig{Joining: e.Members[0].ServerLine()})
-	dynamic := config.DynamicName(e.Members[0].ConfigFile(), stat.Mzxid)
-	servertest.Eventually(t, "the files are in step", func() bool {
-		main, _ := os.ReadFile(e.Members[0].ConfigFile())
-		return strings.Contains(string(main), dynamic)
-	})
-	e.StopAll()
-	writeFile(t, dynamic, e.Members[0].ServerLine()+"\n")
-	e.Members[0].Start()
-	e.AwaitServing()
-	c = e.Members[0].Connect()
-	if _, err := c.Exists(ctx, "/before"); err != nil {
-		t.Error(err)
-	}
-	servertest.Eventually(t, "the members that were written by hand are in effect", func() bool {
-		text, now, err := c.Config(ctx, false)
-		return err == nil && now.Mzxid > stat.Mzxid && strings.Count(string(text), "server.") == 1
-	})
-	// The others had another idea of the ensemble. They learn of this one when it is newer than theirs.
-	e.Members[1].Start()
-	e.AwaitServing()
-	members, _ := reconfigure(t, c, client.Reconfig{Joining: e.Members[1].ServerLine()})
-	awaitMembers(t, e.Members[1], members)
-}

@@ -27,7 +27,7 @@ func newMixedEnsemble(t *testing.T) *mixedEnsemble {
 	p := startPredecessor(t)
 	e := &mixedEnsemble{t: t, predecessor: p}
 	e.Ensemble = servertest.New(t, servertest.Options{
-		Voters: 3, Keys: servertest.Keys(p.key()),
+		Voters: 3, Keys: servertest.Keys(p.key(), majorityFounds),
 		Change: func(m *servertest.Member, o *server.Options) {
 			o.Tune = func(c *cluster.Options) {
 				e.boards[m.ID-1] = c.Board

@@ -2,7 +2,9 @@ package e2e_test
 
 import (
 	"fmt"
+	"os"
 	"path"
+	"path/filepath"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
@@ -150,7 +152,7 @@ func TestLateStandaloneDataIsKept(t *testing.T) {
 	for name, keys := range map[string][]string{"log": nil, "snapshot": {"snapCount=4", "commitLogCount=1", "snapshotSizeFactor=-1"}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			eachEpoch(t, keys, func(e *growth) {
+			eachEpoch(t, append(keys, majorityFounds), func(e *growth) {
 				e.Members[1].Start()
 				e.Members[2].Start()
 				e.AwaitServing()
@@ -191,6 +193,9 @@ func (e *growth) leaveAndWrite(standalone, members int) {
 	e.StartAll()
 	e.writeMember(0, 1)
 	e.Members[0].Stop()
+	myid := filepath.Join(e.Members[0].DataDir(), "myid") // a member with an id refuses to run standalone
+	mustSucceed(e.t, os.Remove(myid))
+	e.Members[0].Set("myid=1")
 	e.writeStandalone(0, standalone)
 	e.AwaitServing()
 	e.writeMember(1, members)

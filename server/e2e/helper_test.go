@@ -32,6 +32,9 @@ func standaloneOn(t *testing.T, fsys disk.FS, keys ...string) *servertest.Member
 	return m
 }
 
+// majorityFounds lets two of three listed voters found an ensemble.
+const majorityFounds = "bootstrapExpect=2"
+
 // startError returns the error with which a standalone server with these keys fails to start, or nil.
 func startError(t *testing.T, keys ...string) error {
 	t.Helper()

@@ -105,7 +105,7 @@ func TestEmptiedDirectoryVotesOnlyWhenAdmitted(t *testing.T) {
 func TestEmptyEnsembleYieldsToTheOlderOne(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
-	e := newIdentified(t)
+	e := newIdentified(t, majorityFounds)
 	e.StartAll()
 	e.create(0, "/kept")
 	older := e.boards[0].Status().Ensemble

@@ -128,7 +128,7 @@ func TestEnsembleOnZooKeepersData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := fixturetest.Folder(t, "ensemble-3.8.4")
-			e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("reconfigEnabled=true")})
+			e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("reconfigEnabled=true", majorityFounds)})
 			for i, number := range []string{"1", "2", "3"} {
 				copyDir(t, filepath.Join(dir, number, "data"), e.Members[i].FS, e.Members[i].DataDir())
 			}
@@ -162,7 +162,7 @@ func TestImportBesideAnEnsembleInUse(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
 	dir := fixturetest.Folder(t, "ensemble-3.8.4")
-	e := servertest.New(t, servertest.Options{Voters: 3})
+	e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys(majorityFounds)})
 	copyDir(t, filepath.Join(dir, "1", "data"), e.Members[1].FS, e.Members[1].DataDir())
 	e.Members[0].Start()
 	e.Members[2].Start()
@@ -188,7 +188,7 @@ func TestSecondImportStopsForTheOlderEnsemble(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
 	dir := filepath.Join(fixturetest.Folder(t, "ensemble-3.8.4"), "2", "data")
-	e := newIdentified(t)
+	e := newIdentified(t, majorityFounds)
 	for _, m := range e.Members {
 		copyDir(t, dir, m.FS, m.DataDir())
 	}

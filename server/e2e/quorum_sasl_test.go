@@ -31,7 +31,7 @@ func TestWrongSecretStaysOut(t *testing.T) {
 	writeFile(t, right, quorumLogin)
 	writeFile(t, wrong, strings.ReplaceAll(quorumLogin, "shared", "guessed"))
 	e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("java.security.auth.login.config="+right,
-		"quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true", "quorum.auth.serverRequireSasl=true")})
+		"quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true", "quorum.auth.serverRequireSasl=true", majorityFounds)})
 	e.Members[2].Set("java.security.auth.login.config=" + wrong)
 	for _, m := range e.Members {
 		m.Start()

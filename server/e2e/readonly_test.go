@@ -74,7 +74,7 @@ func TestReadOnlyMemberSurvivesAFailingStage(t *testing.T) {
 	t.Parallel()
 	saboteur := &saboteur{}
 	e := servertest.New(t, servertest.Options{
-		Voters: 3, Panics: true, Keys: servertest.Keys("readonlymode.enabled=true"),
+		Voters: 3, Panics: true, Keys: servertest.Keys("readonlymode.enabled=true", majorityFounds),
 		Change: func(_ *servertest.Member, o *server.Options) { o.Wrap = saboteur.wrapActor },
 	})
 	e.Members[0].Start()

@@ -226,9 +226,6 @@ func (s storedData) checkMemberLists() {
 	for _, dir := range []string{"ensemble/1", "ensemble/2"} {
 		mustContain(s.t, s.read(dir+"/zoo.cfg.bak"), "server.4=")
 		mustSucceed(s.t, os.Rename(s.path(dir+"/zoo.cfg.bak"), s.path(dir+"/zoo.cfg")))
-		for name := range s.files(dir, "zoo.cfg.dynamic.*") { // a member could rebuild the record from them
-			mustSucceed(s.t, os.Remove(s.path(dir+"/"+name)))
-		}
 	}
 	s.expectMember(s.members("ensemble/1", "ensemble/2").StartAll().Leader())
 }
@@ -245,6 +242,7 @@ func (s storedData) checkOrigin() {
 	e.Members[2].AwaitLog("committed as a standalone server")
 	e.StopAll()
 	mustSucceed(s.t, os.Rename(s.path("ensemble/3/data"), s.path("former/data")))
+	mustSucceed(s.t, os.Remove(s.path("former/data/myid")))
 	s.expectNodes(s.serve("former", nil).Connect(storedSuperuser), "former/nodes.jsonl")
 }
 

@@ -81,7 +81,7 @@ func (i *issuer) keys(name string) string {
 // newTLSEnsemble configures three members that use TLS among themselves, each with files of its own.
 func newTLSEnsemble(t *testing.T, by *issuer) *servertest.Ensemble {
 	t.Helper()
-	e := servertest.New(t, servertest.Options{Voters: 3})
+	e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys(majorityFounds)})
 	for _, m := range e.Members {
 		m.Set("sslQuorum=true", "ssl.quorum.keyStore.location="+keyFile(m), "ssl.quorum.trustStore.location="+trustFile(m))
 		by.renew(m)

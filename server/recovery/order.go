@@ -3,7 +3,6 @@ package recovery
 import (
 	"fmt"
 	"math"
-	"net/netip"
 	"slices"
 
 	"github.com/troupekeeper/troupe/cluster"
@@ -131,10 +130,7 @@ func (d *decision) reachable(m messages.Member) messages.Member {
 }
 
 func unspecified(m messages.Member) bool {
-	return slices.ContainsFunc(m.Addresses, func(a messages.MemberAddress) bool { return wildcard(a.Host) })
+	return slices.ContainsFunc(m.Addresses, messages.MemberAddress.Wildcard)
 }
 
-func wildcard(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return err == nil && ip.IsUnspecified()
-}
+func wildcard(host string) bool { return messages.MemberAddress{Host: host}.Wildcard() }

@@ -155,6 +155,7 @@ func (a *assessment) ensemble() {
 	for i := range a.Members {
 		a.checkMember(&a.Members[i])
 	}
+	a.memberLists()
 	a.unlistedLearners()
 	a.preferences()
 	a.names()

@@ -36,17 +36,3 @@ func TestHeadlineNamesTheCause(t *testing.T) {
 		}
 	}
 }
-
-func TestAnUnlistedLeaderIsNoNetworkFault(t *testing.T) {
-	w := newWorld(t, three)
-	for id := range w.answers {
-		f := w.facts(id)
-		f.State = Follower
-		f.Leader = 5
-		f.Learners = nil
-	}
-	r := w.assess(t)
-	if codes(r) != "degraded unlisted_leader 0" || !r.Writable || !strings.Contains(r.Summary, "lacks server 5") {
-		t.Errorf("%+v", r.Findings)
-	}
-}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // splitHelp points to the procedure for a split ensemble.
@@ -120,10 +121,19 @@ func (a *assessment) awaitsBootstrap() (met, expected int, waits bool) {
 			return 0, 0, false
 		}
 		if answer.Facts != nil {
-			met, expected = met+1, max(expected, answer.Facts.ExpectedVoters)
+			met = met + 1
+			expected = max(expected, answer.Facts.ExpectedVoters, answer.Facts.Founders)
 		}
 	}
 	return met, expected, met < expected && a.Leader == 0
+}
+
+// missingFounders names the voters that do not respond.
+func (a *assessment) missingFounders() string {
+	if missing := slices.DeleteFunc(slices.Clone(a.rule.Voters()), a.responds); len(missing) > 0 {
+		return wording.Servers(missing)
+	}
+	return "the others"
 }
 
 func (r *Report) has(code string, member messages.ServerID) bool {

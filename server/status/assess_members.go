@@ -171,7 +171,7 @@ func (a *assessment) checkState(m *Member) {
 		a.find(MemberOut, Degraded, m.ID, "%s is not following the leader: its state has been %s for %s", m.name(), f.State,
 			spanOfSeconds(f.StateSeconds))
 	}
-	if m.Role == "" {
+	if m.Role == "" && !a.awaitedByList(m.ID) {
 		a.find(NoMember, Degraded, m.ID, "%s is not a member of the ensemble that it follows", m.name())
 	}
 	// A server in leader election learns of a reconfiguration once it finds the leader.
@@ -189,7 +189,7 @@ func (a *assessment) unlistedLearners() {
 		return
 	}
 	for _, l := range a.leader.Learners {
-		if _, member := a.members.Member(l.ID); member || !l.Connected || a.has(NoMember, l.ID) {
+		if _, member := a.members.Member(l.ID); member || !l.Connected || a.has(NoMember, l.ID) || a.awaitedByList(l.ID) {
 			continue
 		}
 		name := (&Member{ID: l.ID, ClientAddress: l.Address}).name()

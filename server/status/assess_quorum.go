@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/tolerance"
@@ -102,8 +103,8 @@ func (a *assessment) quorum() {
 	met, expected, waits := a.awaitsBootstrap()
 	switch {
 	case waits:
-		a.find(AwaitsBootstrap, Down, 0, "waiting for bootstrap: found %d of %d servers (bootstrapExpect); start the others%s",
-			met, expected, aside(a.unresolved()))
+		a.find(AwaitsBootstrap, Down, 0, "waiting for bootstrap: found %d of %d servers; %s%s", met, expected,
+			quorum.FoundingAdvice(a.missingFounders(), a.Voters, expected), aside(a.unresolved()))
 	case a.Leader != 0 && !a.responds(a.Leader):
 		a.leaderSilent()
 	case a.Leader != 0 && a.rule.Quorum(a.takesPart) && !slices.ContainsFunc(a.ids(), a.inSync):
@@ -122,11 +123,6 @@ func (a *assessment) quorum() {
 func (a *assessment) leaderSilent() {
 	a.Writable = true
 	learners := slices.DeleteFunc(a.ids(), func(id messages.ServerID) bool { return a.answers[id].Facts == nil || !a.inBroadcast(id) })
-	if _, listed := a.members.Member(a.Leader); !listed {
-		a.find(unlistedLeader, Degraded, 0, "the member list of server %d lacks server %d, which is the leader of %s: "+
-			"the members' lists differ, so finish the change of members or undo it", a.Asked, a.Leader, wording.Servers(learners))
-		return
-	}
 	if learners = slices.DeleteFunc(learners, func(id messages.ServerID) bool { return id == a.Asked }); len(learners) == 0 {
 		a.find(LeaderSilent, Degraded, a.Leader, "server %d still follows the leader, server %d, but gets no status from it (%s): "+
 			"the leader may have just failed, or the link between the two is slow", a.Asked, a.Leader, a.answers[a.Leader].Problem)

@@ -78,8 +78,11 @@ type Facts struct {
 	Refusals         []Refusal               `json:"refusals"`          // servers that it is refusing because of their identity
 	SecondLeaders    []recovery.SecondLeader `json:"second_leaders"`    // servers removed by a recovery that still serve clients
 	ExpectedVoters   int                     `json:"expected_voters"`   // see Collector.ExpectedVoters
-	AwaitsBootstrap  bool                    `json:"awaits_bootstrap"`  // it has bootstrapExpect and has never had a leader
+	AwaitsBootstrap  bool                    `json:"awaits_bootstrap"`  // it waits for other servers, and has never had a leader
 	ReconfigDisabled bool                    `json:"reconfig_disabled"` // it has reconfigEnabled=false, so it refuses membership changes
+
+	Founders   int    `json:"founders,omitempty"`    // how many servers it waits for to bootstrap an ensemble
+	MemberList string `json:"member_list,omitempty"` // its server.N lines, if they have other voters than its membership
 
 	LeaderPrefer []string `json:"leader_prefer,omitempty"` // the entries of its leader.prefer
 
@@ -178,6 +181,8 @@ type Learner struct {
 	DiskFull    bool              `json:"disk_full"`    // it logs no transactions because its disk is full
 	// Address is the host:port from which it is connected. It is empty if the leader runs an earlier release.
 	Address string `json:"address,omitempty"`
+	// MemberList has the lines that it requests, if they have other voters than the membership.
+	MemberList string `json:"member_list,omitempty"`
 	// RoundTripMs is the recent average time from the leader's heartbeat to the reply. It is absent until that has been measured.
 	RoundTripMs float64 `json:"round_trip_ms,omitempty"`
 }

@@ -17,7 +17,7 @@ const (
 	MemberOut        = "member_out"    // it responds, but does not follow the leader
 	MemberBehind     = "member_behind"
 	NoMember         = "no_member"
-	unlistedLeader   = "unlisted_leader"
+	memberList       = "member_list"
 	unlistedLearner  = "unlisted_learner"
 	Memberships      = "memberships_differ"
 	EarlierRelease   = "earlier_release"

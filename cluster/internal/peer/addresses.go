@@ -54,11 +54,6 @@ func (ms *membership) address(id messages.ServerID, port Port) link.Destination 
 // leaderAddress returns where a leader accepts its learners.
 func (ms *membership) leaderAddress(leader messages.ServerID) (link.Destination, error) {
 	at := ms.address(leader, QuorumPort)
-	if at.Address == "" && ms.unlistedLeader.ID == leader {
-		at.Address = dialAddress(ms.unlistedLeader.Addresses, QuorumPort)
-		ms.m.log(Warn, "the leader is listed in its own configuration but not in this server's; compare the server lines on all members",
-			"leader", leader, "address", at.Address)
-	}
 	if at.Address == "" {
 		return at, fmt.Errorf("the elected leader, server %d, is not in the membership that this server knows", leader)
 	}
@@ -82,7 +77,7 @@ func (ms *membership) updatePorts() {
 	if !m.running() || m.config.Alone {
 		return
 	}
-	own, _ := ms.Current().Member(ms.self)
+	own, _ := ms.Located().Member(ms.self)
 	m.emit(UpdatePorts{Lines: ms.Entries(ms.self), Current: ms.moves.apply(own), Leading: m.status.leads()})
 }
 
@@ -103,8 +98,8 @@ func (ms *membership) moved(e MemberMoved) {
 // moves holds the new addresses that the current membership lacks.
 type moves struct {
 	lines []messages.Member // never modified, because the status shares it
-	// skipFormer keeps this server from dialing the previous addresses of members. If this ensemble is a copy, the original may run there.
-	skipFormer bool
+	// exclusive keeps this server from dialing the previous addresses of members. If this ensemble is a copy, the original may run there.
+	exclusive bool
 }
 
 // apply returns a line with its member's new addresses, if that member has moved.

@@ -123,7 +123,7 @@ func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
 
 // mayHaveOtherVoters uses the roster if the membership is lost, because the configuration of a founder may list only itself.
 func (m *Machine) mayHaveOtherVoters() bool {
-	lost := m.members.damage != nil || (m.members.missing && m.config.Reconfig)
+	lost := m.members.damage != nil || m.members.missing
 	if lost && m.identity.mayHaveHadPeers() {
 		return true
 	}
@@ -210,7 +210,7 @@ func (ms *membership) reload(files Files) {
 	learned := ms.Current()
 	ms.load(files)
 	ms.unannounced = true
-	if learned.Version > ms.m.config.Membership.Version && ms.Commit(learned) {
+	if ms.Commit(learned) {
 		ms.tryStore()
 	}
 }

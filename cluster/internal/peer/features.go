@@ -11,7 +11,8 @@ import (
 
 // features returns this server's own features and its list of all members' features.
 func (id *identity) features() messages.MemberFeatures {
-	own := messages.FeatureSeen | messages.FeatureKeeperRelease | messages.FeatureSubtrees | messages.FeatureSubtreeAccess
+	own := messages.FeatureSeen | messages.FeatureKeeperRelease | messages.FeatureSubtrees | messages.FeatureSubtreeAccess |
+		messages.FeatureMemberLists
 	if id.m.config.TLSPort {
 		own |= messages.FeatureTLSPort
 	}

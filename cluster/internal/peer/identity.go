@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/internal/roster"
+	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -102,8 +103,8 @@ func (id *identity) publish() {
 	}
 }
 
-// store makes a changed identity durable, applies it if that succeeds, and then calls done. A directory that becomes a member records
-// its list first, unless it knows no confirmed ensemble and reconfiguration is disabled: storeServedList then decides. It may wait.
+// store makes a changed identity durable, applies it if that succeeds, and then calls done. A directory that becomes a member stores
+// its membership first. It may wait.
 func (id *identity) store(next persistence.Identity, done func(error)) {
 	m := id.m
 	if next.Roster.Ensemble != id.Roster.Ensemble {
@@ -112,12 +113,11 @@ func (id *identity) store(next persistence.Identity, done func(error)) {
 	if id.admittedIn(next.Roster, next.Directory) {
 		next.AdmittedAs, next.Member, next.Trusted = m.config.Self, true, false
 	}
-	founder := !next.Roster.Confirmed && !id.known.Confirmed
-	if id.Member || !next.Member || (founder && !m.config.Reconfig) {
+	if id.Member || !next.Member {
 		id.write(next, done)
 		return
 	}
-	m.members.record(func(err error) {
+	m.members.bind(func(err error) {
 		if err != nil {
 			done(err)
 			return
@@ -266,21 +266,45 @@ func (id *identity) synchronized(onDisk bool) {
 func (id *identity) beforeElection(last messages.Zxid) {
 	id.empty = last == 0
 	id.admitAfterRecovery()
-	id.m.then(id.publish, func() {
-		if expect := id.bootstrapExpect(); expect > 1 && id.knowsNoEnsemble() {
-			id.m.emit(Log{
-				Level: Info, Message: "waiting for a member of an existing ensemble, or for all servers of a new one (bootstrapExpect)",
-				Fields: []any{"expect", expect}, Limit: "bootstrap",
-			})
-		}
-	})
+	id.m.then(id.publish, id.logMissingFounders)
 }
 
-func (id *identity) bootstrapExpect() int {
-	if id.Renewal != 0 && id.Member { // it has had a roster
-		return len(id.m.members.Current().Voters())
+// founders returns how many servers this one waits for to found an ensemble, or 0 if it knows of an ensemble or needs only a quorum.
+func (id *identity) founders() int {
+	if !id.knowsNoEnsemble() || id.m.following.active() {
+		return 0
 	}
-	return min(id.m.config.BootstrapExpect, len(id.m.members.Current().Members))
+	return id.bootstrapExpect()
+}
+
+func (id *identity) logMissingFounders() {
+	m := id.m
+	expect := id.founders()
+	roll, differing := m.attendance.roll()
+	if expect <= len(roll.Present) || len(roll.Absent()) == 0 || m.status.State != messages.Looking {
+		return
+	}
+	text := "waiting for a member of an existing ensemble, or to bootstrap a new one: " +
+		quorum.FoundingAdvice(roster.Servers(roll.Absent()), len(roll.Voters()), expect)
+	if len(differing) > 0 {
+		text += fmt.Sprintf("; the server.N lines of %s name other voters", roster.Servers(differing))
+	}
+	m.emit(Log{Level: Info, Message: text, Fields: []any{"expect", expect}, Limit: fmt.Sprint("bootstrap", roll.Absent(), differing)})
+}
+
+// bootstrapExpect returns how many servers must be present to found an ensemble. 0 means a quorum.
+func (id *identity) bootstrapExpect() int {
+	m := id.m
+	current := id.m.members.Current()
+	tookOver := m.following.mark.State == persistence.FollowingOver && !id.empty
+	switch {
+	case id.Renewal != 0 && id.Member: // it has had a roster
+	case m.config.BootstrapExpect != 0:
+		return min(m.config.BootstrapExpect, len(current.Members))
+	case id.Trusted, tookOver: // the file "initialize" exists, or ZooKeeper has stopped and clients are waiting
+		return 0
+	}
+	return len(current.Voters())
 }
 
 // forLeader returns the identity that a leader starts with, without its digest. It returns an error if this server must not lead.

@@ -58,7 +58,7 @@ func (s *joining) prepare(established establishedRole) {
 			s.following.mismatch(outcome.Err)
 			return
 		}
-		s.then(s.members.storeServedList, func() { s.serve(established, outcome.Result.(Preparation)) })
+		s.serve(established, outcome.Result.(Preparation))
 	})
 }
 

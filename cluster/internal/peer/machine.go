@@ -176,8 +176,6 @@ func (m *Machine) dispatch(event Event) {
 		m.members.newerElsewhere(e)
 	case election.ProposedElsewhere:
 		m.members.proposedElsewhere(e)
-	case election.LeaderPlace:
-		m.members.unlistedLeader = e.Line
 	case election.PassedOver:
 		m.search.passedOver = e.IDs
 	case election.Withdrawn:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/election"
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
@@ -18,33 +19,20 @@ type membership struct {
 	m *Machine
 
 	damage      error // why the stored membership cannot be read, or nil; the file is not overwritten until it is repaired
+	bound       bool  // the directory has or needs the file; see membership_start.go
 	missing     bool  // no membership was stored at the start, and the history has not been compared with that yet
-	recorded    bool  // the directory has or needs the file, which is then kept up to date even without reconfiguration
-	unsaved     bool  // the file is behind the view, because a list has replaced the stored membership or a write has failed
+	unchecked   bool  // the history has not been compared with the file yet
+	unsaved     bool  // the file is missing or behind the view
 	unannounced bool  // the view has changed, and the election has not been notified yet
-
-	choice        choice        // at the start
-	storedVersion messages.Zxid // of the membership in the file at the start
-	storedListed  []string      // the record of lists in the file at the start
-	ignored       string        // why the configured voters are not used, or ""; see listAdvice
-	// unlistedLeader is the server line of a leader that is not in the known membership, from that leader's own configuration.
-	unlistedLeader messages.Member
 }
 
-// isDynamic reports whether the servers maintain a membership. If reconfiguration is disabled, the configuration file defines the
-// membership. A recovered ensemble is the exception, because its configuration still lists the lost members.
-func (ms *membership) isDynamic(members messages.Membership) bool {
-	return ms.m.config.Reconfig || isRecovered(members)
-}
-
-// store makes the view durable, and then calls done. It may wait.
+// store makes the view durable if the directory is bound, and then calls done. It may wait.
 func (ms *membership) store(done func(error)) {
-	if (!ms.recorded && !ms.isDynamic(ms.Current())) || ms.damage != nil {
+	if !ms.bound || ms.damage != nil || ms.m.config.Alone {
 		done(nil)
 		return
 	}
 	ms.m.onDisk(WriteMembership{ms.Kept()}, func(outcome Done) {
-		ms.recorded = true
 		ms.unsaved = outcome.Err != nil
 		done(outcome.Err)
 	})
@@ -62,6 +50,7 @@ func (ms *membership) logFailure(err error) {
 
 // storeForRole stores a view that the role's actor is about to acknowledge. If that fails, the role ends. It may wait.
 func (ms *membership) storeForRole(next func()) {
+	ms.bound = true
 	ms.store(func(err error) {
 		if err != nil {
 			ms.m.leave(failure(err))
@@ -102,8 +91,7 @@ func (ms *membership) compareWithLog() {
 		ms.updateFiles(WithdrawFromFiles{}, func() {})
 	}
 	ms.m.then(func() {
-		if ms.countHeard() || ms.unsaved {
-			ms.unsaved = false
+		if ms.countHeard() || (ms.unsaved && ms.bound && !ms.m.following.active()) {
 			ms.unannounced = true
 			ms.tryStore()
 		}
@@ -119,7 +107,9 @@ func (ms *membership) announce() bool {
 	}
 	message := election.SetMembers{Rules: rules, Version: ms.Current().Version, Text: ms.Current().String(), Proposal: ms.proposal()}
 	for _, id := range ms.Others() {
-		message.Others = append(message.Others, ms.address(id, ElectionPort))
+		if ms.mayDial(id) {
+			message.Others = append(message.Others, ms.address(id, ElectionPort))
+		}
 	}
 	ms.m.send(Election, message)
 	ms.resolveNames()
@@ -169,7 +159,7 @@ func (ms *membership) saveProposed(e *zab.SaveMembers) {
 // adopt stores what the leader knows, before the learner promises to follow it. A change that is not in the leader's history will never be
 // committed, so it is forgotten. It may wait.
 func (ms *membership) adopt(e *zab.AdoptMembers) {
-	changed := ms.learn(e.Current, false)
+	changed := ms.Commit(e.Current)
 	if e.Proposed.Version > ms.Current().Version {
 		ms.Propose(e.Proposed)
 	} else {
@@ -190,14 +180,14 @@ func (ms *membership) leaderFound(committed messages.Membership) {
 	if ms.LeaderFound() {
 		ms.unannounced = true
 	}
-	ms.apply(committed, false)
+	ms.apply(committed)
 }
 
 // apply puts a committed membership into effect, and reports whether it is new. A failure to store it ends nothing: after a restart, this
 // server treats the change as proposed. It may wait.
-func (ms *membership) apply(members messages.Membership, live bool) bool {
+func (ms *membership) apply(members messages.Membership) bool {
 	m := ms.m
-	if members.Version == 0 || !ms.learn(members, live) {
+	if members.Version == 0 || !ms.Commit(members) {
 		return false
 	}
 	m.log(Info, "ensemble membership changed", "members", ms.Current().String())
@@ -208,20 +198,16 @@ func (ms *membership) apply(members messages.Membership, live bool) bool {
 // activate makes the status and the configuration files show the current membership. It may wait.
 func (ms *membership) activate() {
 	current := ms.Current()
-	if quorum.Describe(current) == quorum.Describe(ms.m.config.Membership) {
-		ms.ignored = ""
-	}
 	ms.m.status.show()
 	if len(current.Members) == 1 && ms.m.config.StandaloneEnabled {
 		return // with such files the server would start standalone next time, and no other server could join it
 	}
+	if len(ms.list.Members) > 0 {
+		return // the files have a request that is not in effect yet
+	}
 	ms.updateFiles(ActivateInFiles{current}, func() {
 		ms.Configured(current)
-		ms.recordListed(quorum.Describe(current)) // an operator may copy these lines to a static file
-		if ms.choice == outdatedList {            // the configuration has been rewritten
-			ms.choice = unchangedList
-			ms.m.status.show()
-		}
+		ms.m.status.show()
 		ms.tryStore()
 	})
 }
@@ -246,7 +232,7 @@ func (ms *membership) newerElsewhere(e election.NewerMembers) {
 		return
 	}
 	if ms.m.status.State == messages.Looking {
-		ms.apply(members, false)
+		ms.apply(members)
 	}
 }
 
@@ -268,36 +254,13 @@ func (ms *membership) proposedElsewhere(e election.ProposedElsewhere) {
 	m.then(func() { ms.announce() })
 }
 
-// joinEdited returns to the configured members once another server uses them too. A recovered membership keeps its version when the
-// configurations are edited. A server that was added by such an edit may have adopted the previous list, which does not include it, and a
-// directory without a record of its lists takes the edit for an outdated list. It may wait.
-func (ms *membership) joinEdited(text string) {
-	m, edited := ms.m, ms.m.config.Membership
-	misjudged := ms.choice == outdatedList && slices.Contains(ms.kept.Listed, quorum.Unknown) && !edited.Equal(ms.kept.Configured)
-	if _, listed := edited.Member(ms.self); m.config.Reconfig || !listed || (ms.IsMember() && !misjudged) {
-		return
-	}
-	edited.Version = ms.Current().Version
-	theirs, err := messages.ParseMembership(text)
-	if err != nil || theirs.Version != edited.Version || !slices.Equal(theirs.Voters(), edited.Voters()) {
-		return
-	}
-	if _, listed := theirs.Member(ms.self); !listed {
-		return
-	}
-	ms.Replace(edited)
-	if misjudged {
-		ms.choice = unchangedList
-	}
-	m.then(ms.tryStore, func() { ms.announce() }, m.status.show)
-}
-
 // ensemble returns what prep must know of the members. It is empty for a server that appears standalone.
 func (ms *membership) ensemble() stage.Ensemble {
 	if ms.m.config.Alone {
 		return stage.Ensemble{}
 	}
-	return stage.Ensemble{Members: ms.Current(), Quorum: isQuorum}
+	earlier := roster.Features(ms.m.identity.Features).Lack(ms.Current(), messages.FeatureMemberLists)
+	return stage.Ensemble{Members: ms.Current(), Quorum: isQuorum, EarlierRelease: earlier}
 }
 
 // isQuorum reports whether servers are a quorum of a membership.
@@ -320,7 +283,7 @@ const reasonOtherRole = "this server's role in the membership has changed"
 // membersCommitted puts a change into effect. A leader that has lost its role ends its term by itself. It may wait.
 func (r *role) membersCommitted(members messages.Membership) {
 	belonged := r.members.IsMember()
-	if !r.members.apply(members, true) || r.status.leads() {
+	if !r.members.apply(members) || r.status.leads() {
 		return
 	}
 	r.then(func() {

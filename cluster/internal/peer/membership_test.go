@@ -7,9 +7,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-func viewOf(members string) *MembershipView {
-	v, _ := NewMembershipView(1, membershipOf(members), persistence.Memberships{}, false)
-	return &v
+func viewOf(members string) *MembershipView { return viewAt(1, membershipOf(members)) }
+
+func viewAt(self messages.ServerID, members messages.Membership) *MembershipView {
+	return &MembershipView{self: self, kept: persistence.Memberships{Configured: members, Current: members}}
 }
 
 func TestCommittedMembershipIsNotAProposal(t *testing.T) {
@@ -60,32 +61,6 @@ func TestIsQuorum(t *testing.T) {
 	} {
 		if got, err := isQuorum(membershipOf(c.members), c.servers); got != c.want || (err != nil) != c.invalid {
 			t.Errorf("servers %v of %s: %v, %v", c.servers, c.members, got, err)
-		}
-	}
-}
-
-// An empty record is that of an earlier release.
-func TestOutdatedOrEdited(t *testing.T) {
-	for _, c := range []struct {
-		configured, stored, proposed string
-		record                       []string
-		edited                       bool
-	}{
-		{configured: "1,2,3", stored: "1,2,3,4@1.5"},
-		{configured: "1,2,3@1.1", stored: "1,2,3,4@1.5"},
-		{configured: "1,2,3", stored: "1,2,3@1.1", proposed: "1,2,3,4@1.5"},
-		{configured: "1,2,3/b", stored: "1,2,3,4@1.5", record: []string{"1 2 3"}},
-		{configured: "1,2", stored: "1,2,3,4@1.5", record: []string{"1 2 3"}, edited: true},
-		{configured: "1,2,3@1.5", stored: "1,2,3,4@1.5", edited: true},
-		{configured: "1,2,3,4/b", stored: "1,2,3,4@1.5", edited: true},
-		{configured: "1", stored: "1,2,3@1.1", edited: true},
-	} {
-		stored := persistence.Memberships{Configured: membershipOf(c.stored), Current: membershipOf(c.stored), Listed: c.record}
-		if c.proposed != "" {
-			stored.Proposed = membershipOf(c.proposed)
-		}
-		if _, edited := NewMembershipView(1, membershipOf(c.configured), stored, true); edited != c.edited {
-			t.Errorf("%+v: edited is %v", c, edited)
 		}
 	}
 }

@@ -17,11 +17,10 @@ import (
 //     votes as one of them, but does not require a quorum of them.
 //   - The membership is stored in a separate file, although the log contains it. Otherwise a copy of the log and snapshots that is started
 //     elsewhere would connect to the ensemble that it was copied from. After a restart, a proposed membership counts only if the log has
-//     its transaction, that is, if /zookeeper/config contains its text. With reconfigEnabled, no client may write that node, not even the
-//     superuser.
+//     its transaction, that is, if /zookeeper/config contains its text. No client may write that node, not even the superuser.
 //   - A server that is not a member follows without a vote. New members can therefore catch up before they count toward quorums, and all
 //     members can be replaced in one step. A removed member keeps serving its clients in the same way, as with ZooKeeper.
-//   - An edited configuration overrides the stored membership, but an outdated one does not (membership_choice.go).
+//   - The configuration never overrides the stored voters. An edited list is a request (zab/member_list.go).
 
 // MembershipView is one server's knowledge of its ensemble's members: the membership in effect, and a proposed one that may already be in
 // effect elsewhere.
@@ -31,8 +30,10 @@ type MembershipView struct {
 	heard     messages.Membership // a proposed membership that other servers have acknowledged, while this server looks for a leader
 	logged    string              // the membership with which this server's history ends
 	seeksVote bool                // this server is an observer that is about to become a voter
-	displaced string              // the quorum that an edit has removed from kept.Listed
 	moves     moves
+
+	list          messages.Membership // this server's list if it requests anything; see membership_list.go
+	listMovesOnly bool                // only the addresses in list count
 }
 
 // Current returns the newest membership that is known to be committed.
@@ -87,9 +88,7 @@ func (v *MembershipView) Commit(m messages.Membership) (news bool) {
 		v.kept.Former = formerAddresses(v.kept.Former, v.kept.Current, m)
 		v.moves.settle(v.self, v.kept.Current, m)
 		v.kept.Current = m
-		if quorum.Describe(m) == v.displaced { // the other members have overruled the edit
-			v.recordListed(v.displaced)
-		}
+		v.settleList()
 	}
 	if v.kept.Proposed.Version <= v.kept.Current.Version {
 		v.kept.Proposed = messages.Membership{}
@@ -100,19 +99,15 @@ func (v *MembershipView) Commit(m messages.Membership) (news bool) {
 	return news
 }
 
-// CountSince raises the version of the current membership to at least the given one.
-func (v *MembershipView) CountSince(version messages.Zxid) {
-	v.kept.Current.Version = max(v.kept.Current.Version, version)
-}
-
 // SeekVote lets this server follow without a vote while it is listed as an observer, until a reconfiguration demotes it deliberately. An
 // observer acknowledges nothing, so a change from one voter to two would otherwise have no quorum.
 func (v *MembershipView) SeekVote() { v.seeksVote = true }
 
 // Replace makes a membership the current one regardless of its version, because an operator has given up the missing members.
 func (v *MembershipView) Replace(m messages.Membership) {
-	v.kept = persistence.Memberships{Configured: v.kept.Configured, Current: m, Listed: v.kept.Listed}
+	v.kept = persistence.Memberships{Configured: v.kept.Configured, Current: m}
 	v.heard = messages.Membership{}
+	v.settleList()
 }
 
 // Configured records that the configuration files now list the given membership.
@@ -161,20 +156,27 @@ func (v *MembershipView) counted() []messages.Membership {
 // Entries returns at most two lines that the known memberships have for a server, starting with the current one.
 func (v *MembershipView) Entries(id messages.ServerID) (lines []messages.Member) {
 	for _, m := range v.known() {
-		if found, ok := m.Member(id); ok {
+		if found, ok := m.At(v.list).Member(id); ok {
 			lines = append(lines, v.moves.apply(found))
 		}
 	}
 	return lines[:min(len(lines), 2)]
 }
 
-// Former returns the previous addresses of a server, starting with the latest.
-func (v *MembershipView) Former(id messages.ServerID) []messages.MemberAddress {
-	if v.moves.skipFormer {
+// Former returns the other addresses at which a server may be found: the stored ones if this server's list overrides them, because that
+// list may be an old one, and then the previous ones.
+func (v *MembershipView) Former(id messages.ServerID) (all []messages.MemberAddress) {
+	if v.moves.exclusive {
 		return nil
 	}
-	m, _ := v.kept.Former.Member(id)
-	return m.Addresses
+	stored, _ := v.kept.Current.Member(id)
+	if listed, found := v.list.Member(id); found {
+		all = slices.DeleteFunc(slices.Clone(stored.Addresses), func(at messages.MemberAddress) bool {
+			return slices.Contains(listed.Addresses, at)
+		})
+	}
+	former, _ := v.kept.Former.Member(id)
+	return slices.DeleteFunc(append(all, former.Addresses...), messages.MemberAddress.Wildcard)
 }
 
 // maxFormerAddresses limits the addresses that are remembered for a server. A server that is moved more often while it is down must be
@@ -233,10 +235,14 @@ func (v *MembershipView) known() []messages.Membership {
 }
 
 // IsObserver reports whether this server is an observer. A server that is not a member, or that seeks a vote, is a follower without a
-// vote, so that a quorum of new members can be in sync before they are members.
+// vote, so that a quorum of new members can be in sync before they are members. A list decides for a server that has no vote.
 func (v *MembershipView) IsObserver() bool {
-	current, ok := v.kept.Current.Member(v.self)
-	if !ok || current.Role != messages.Observer || v.seeksVote {
+	current, isMember := v.kept.Current.Member(v.self)
+	observes := isMember && !v.seeksVote
+	if role, requested := v.listedRole(); requested {
+		observes = role == messages.Observer
+	}
+	if !observes || (isMember && current.Role != messages.Observer) {
 		return false
 	}
 	for _, m := range []messages.Membership{v.kept.Proposed, v.heard} {

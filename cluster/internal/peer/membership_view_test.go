@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
 )
 
 func membersOf(t testing.TB, version messages.Zxid, lines string) messages.Membership {
@@ -24,37 +23,11 @@ const (
 	twoToFour  = "server.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2"
 )
 
-// What a server has kept counts, unless an operator has changed its configuration since.
-func TestRosterAtStart(t *testing.T) {
-	configured := membersOf(t, 0, oneToThree)
-	kept := persistence.Memberships{
-		Configured: configured, Current: membersOf(t, 5, oneToThree), Proposed: membersOf(t, 9, twoToFour),
-	}
-	for name, c := range map[string]struct {
-		configured messages.Membership
-		found      bool
-		current    messages.Zxid
-		proposed   messages.Zxid
-		edited     bool
-	}{
-		"the first start":          {configured: configured},
-		"as it was":                {configured: configured, found: true, current: 5, proposed: 9},
-		"the files were kept, too": {configured: kept.Current, found: true, current: 5, proposed: 9},
-		"by hand":                  {configured: membersOf(t, 0, twoToFour), found: true, edited: true},
-		"by hand, with a version":  {configured: membersOf(t, 20, oneToThree), found: true, current: 20, edited: true},
-	} {
-		r, edited := NewMembershipView(2, c.configured, kept, c.found)
-		if r.Current().Version != c.current || r.Proposed().Version != c.proposed || edited != c.edited {
-			t.Errorf("%s: current %v, proposed %v, edited %v", name, r.Current().Version, r.Proposed().Version, edited)
-		}
-	}
-}
-
 // A proposed membership counts beside the current one, until one of them is the current one or it turns out that the proposed
 // one is not in the log.
 func TestRosterCountsByBoth(t *testing.T) {
 	first, next := membersOf(t, 5, oneToThree), membersOf(t, 9, twoToFour)
-	r, _ := NewMembershipView(4, first, persistence.Memberships{}, false)
+	r := viewAt(4, first)
 	rules := func() (voters [][]messages.ServerID) {
 		list, err := r.Rules()
 		if err != nil {
@@ -92,7 +65,7 @@ func TestRosterCountsByBoth(t *testing.T) {
 // Who is no member follows without a vote; an observer that is to vote is no observer any more, for its vote is needed.
 func TestRosterParts(t *testing.T) {
 	observed := oneToThree + "\nserver.4=d:1:2:observer"
-	r, _ := NewMembershipView(4, membersOf(t, 5, observed), persistence.Memberships{}, false)
+	r := viewAt(4, membersOf(t, 5, observed))
 	if !r.IsObserver() {
 		t.Error("an observer")
 	}
@@ -114,7 +87,7 @@ func TestRosterParts(t *testing.T) {
 // Another history's change never counts.
 func TestRosterHearsOfItsOwnHistory(t *testing.T) {
 	first, next := membersOf(t, 5, oneToThree), membersOf(t, 9, twoToFour)
-	r, _ := NewMembershipView(1, first, persistence.Memberships{}, false)
+	r := viewAt(1, first)
 	r.Recovered(next.String())
 	if r.Proposed().Version != 0 {
 		t.Fatal("a copied tree's members count")
@@ -125,7 +98,7 @@ func TestRosterHearsOfItsOwnHistory(t *testing.T) {
 	if rules, err := r.Rules(); err != nil || len(rules) != 2 {
 		t.Errorf("%d rules, %v", len(rules), err)
 	}
-	r, _ = NewMembershipView(1, first, persistence.Memberships{}, false)
+	r = viewAt(1, first)
 	r.Recovered(first.String())
 	if !r.Hear(next) || r.Proposed().Version != 0 || r.Heard().Version != 9 {
 		t.Errorf("what is not in its log: %v proposed, %v heard", r.Proposed().Version, r.Heard().Version)
@@ -134,7 +107,7 @@ func TestRosterHearsOfItsOwnHistory(t *testing.T) {
 
 // What was only heard of shows where to look and makes no quorum. With a leader it is forgotten.
 func TestRosterHears(t *testing.T) {
-	r, _ := NewMembershipView(4, membersOf(t, 5, oneToThree+"\nserver.4=d:1:2:observer"), persistence.Memberships{}, false)
+	r := viewAt(4, membersOf(t, 5, oneToThree+"\nserver.4=d:1:2:observer"))
 	heard := membersOf(t, 9, twoToFour+"\nserver.5=e:1:2")
 	if !r.Hear(heard) || r.Hear(heard) || r.Hear(membersOf(t, 8, oneToThree)) {
 		t.Error("news")
@@ -156,7 +129,7 @@ func TestRosterHears(t *testing.T) {
 
 // A member that is away while it is moved, again and again, or is removed and comes back elsewhere, is looked for where it has been.
 func TestRosterRemembersFormerPlaces(t *testing.T) {
-	r, _ := NewMembershipView(1, membersOf(t, 1, "server.1=a:1:2\nserver.2=b:1:2"), persistence.Memberships{}, false)
+	r := viewAt(1, membersOf(t, 1, "server.1=a:1:2\nserver.2=b:1:2"))
 	want := func(places ...string) {
 		t.Helper()
 		var got []string
@@ -174,8 +147,7 @@ func TestRosterRemembersFormerPlaces(t *testing.T) {
 	want("b:3:4", "b:1:2")
 	r.Commit(membersOf(t, 4, "server.1=a:1:2\nserver.2=b:1:2"))
 	want("b:3:4")
-	again, _ := NewMembershipView(1, membersOf(t, 1, "server.1=a:1:2\nserver.2=b:1:2"), r.Kept(), true)
-	r = again
+	r = &MembershipView{self: 1, kept: r.Kept()}
 	want("b:3:4")
 	for i := range 2 * maxFormerAddresses {
 		r.Commit(membersOf(t, messages.Zxid(5+i), fmt.Sprintf("server.1=a:1:2\nserver.2=b:%d:4", 10+i)))
@@ -188,7 +160,7 @@ func TestRosterRemembersFormerPlaces(t *testing.T) {
 // An observer that seeks a vote follows as if it were none, until a change of members makes it one on purpose.
 func TestObserverThatSeeksVote(t *testing.T) {
 	lines := func(role string) string { return oneToThree + "\nserver.4=d:1:2:" + role }
-	r, _ := NewMembershipView(4, membersOf(t, 5, lines("observer")), persistence.Memberships{}, false)
+	r := viewAt(4, membersOf(t, 5, lines("observer")))
 	if !r.IsObserver() {
 		t.Error("an observer is none")
 	}
@@ -208,7 +180,7 @@ func TestObserverThatSeeksVote(t *testing.T) {
 func TestChangeThatWasHeardCountsOnceItIsLogged(t *testing.T) {
 	current, next := membersOf(t, 5, oneToThree), membersOf(t, 9, twoToFour)
 	for logged, want := range map[string]int{current.String(): 1, next.String(): 2} {
-		r, _ := NewMembershipView(3, current, persistence.Memberships{}, false)
+		r := viewAt(3, current)
 		r.Hear(next)
 		r.Recovered(logged)
 		r.countHeard()

@@ -162,6 +162,7 @@ func (r *rivals) yield() {
 		}
 	}
 	m.then(
+		func() { m.members.forget(check) },
 		func() { m.onDisk(Clear{}, func(outcome Done) { check(outcome.Err) }) },
 		func() { m.writeEpoch(persistence.CurrentEpochFile, 0, check) },
 		func() { m.writeEpoch(persistence.AcceptedEpochFile, 0, check) },

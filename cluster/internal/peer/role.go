@@ -86,7 +86,8 @@ func (r *role) lead(from origin) error {
 		accepted = max(accepted, root.Mzxid().Epoch()) // the first epoch after persistence.Store.BeginWith must exceed the raised zxids
 	}
 	members := zab.LeaderMembers{
-		Current: r.members.Current(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.status.Recovery, Identity: identity,
+		Current: r.members.forLeader(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.status.Recovery, Identity: identity,
+		List: r.members.requested(),
 	}
 	r.emit(StartLeader{Generation: r.generation, InPlace: from.data == nil, Start: zab.LeaderStart{
 		Members: members, Accepted: accepted, Current: r.epochs.Current, Last: from.last, PassedOver: r.search.passedOver,
@@ -105,11 +106,18 @@ func (r *role) learn(from origin) (err error) {
 	if r.following.active() {
 		e.Sums = r.following.newSums(from.last)
 	} else {
+		if err = r.members.checkFounder(r.status.Leader); err != nil {
+			return err
+		}
 		if e.Start.Leader, err = r.members.leaderAddress(r.status.Leader); err != nil {
 			return err
 		}
 		e.Start.Standalone, e.Start.Differs = r.identity.standalone, r.identity.conflicts()
 		e.Start.Config, e.Start.Proposed = r.members.Current().Version, r.members.Proposed().Version
+		e.Start.List = r.members.requested().Lines()
+		if !r.members.bound && !r.config.Alone {
+			e.Start.Unstored = new(r.members.Kept())
+		}
 	}
 	r.emit(e)
 	r.data, r.stall.leading = nil, false
@@ -145,14 +153,21 @@ func (r *role) handle(event Event) {
 	}
 }
 
-// saveEpoch makes an epoch durable before the leader or learner may announce it. It may wait.
+// saveEpoch makes an epoch durable before the leader or learner may announce it. The membership is stored before the first promise. It may
+// wait.
 func (r *role) saveEpoch(e *zab.SaveEpoch) {
-	r.writeEpoch(e.File, e.Epoch, func(err error) {
+	r.members.bind(func(err error) {
 		if err != nil {
 			r.leave(failure(err))
 			return
 		}
-		r.send(RoleActor, &zab.EpochSaved{File: e.File, Epoch: e.Epoch})
+		r.writeEpoch(e.File, e.Epoch, func(err error) {
+			if err != nil {
+				r.leave(failure(err))
+				return
+			}
+			r.send(RoleActor, &zab.EpochSaved{File: e.File, Epoch: e.Epoch})
+		})
 	})
 }
 

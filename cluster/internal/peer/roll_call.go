@@ -54,8 +54,8 @@ func (a *attendance) present(e ServerPresent) {
 	} else {
 		a.members[e.ID] = e.Members
 	}
-	a.m.members.joinEdited(e.Members)
-	a.m.then(a.changed)
+	a.m.members.adoptUnversioned(e.ID, e.Members)
+	a.m.then(a.m.identity.logMissingFounders, a.changed)
 }
 
 // changed updates the reason why this server waits, and restarts its search if its vote has to change. It may wait.
@@ -77,7 +77,8 @@ func (a *attendance) changed() {
 
 // roll returns the present voters. A server that lists other voters than this one is not among them, and is returned in differing.
 func (a *attendance) roll() (roll *roster.Roll, differing []messages.ServerID) {
-	m, current := a.m, a.m.members.Current()
+	m := a.m
+	current := a.m.members.Located()
 	rules, _ := m.members.Rules() // an invalid membership stops the server elsewhere, and without rules no roll call is needed
 	roll = &roster.Roll{
 		Roster: m.identity.known, Members: current, Rules: rules,

@@ -202,7 +202,7 @@ var plainEvents = []Event{
 	LeaseRenewed{}, zab.SharedDiskFault{},
 	Start{}, RefreshPorts{}, RoleActorEnded{}, DataOutdated{}, FinishFailed{}, ZooKeeperDiffers{}, TakeOverRejected{}, ServerPresent{},
 	MemberMoved{}, ChildFailed{}, engine.DiskStall{}, stage.Quiet{}, stage.Tail{}, election.Restarted{}, election.Withdrawn{},
-	election.NewerMembers{}, election.ProposedElsewhere{}, election.LeaderPlace{}, election.PassedOver{}, election.FollowingMixed{},
+	election.NewerMembers{}, election.ProposedElsewhere{}, election.PassedOver{}, election.FollowingMixed{},
 	election.LeaderGone{}, election.LeaderElsewhere{}, &zab.SaveEpoch{}, &zab.SaveMembers{}, &zab.AdoptMembers{}, &zab.SaveRoster{},
 	&zab.MembersCommitted{}, &zab.SaveFeatures{}, &zab.TreeDiffers{}, &zab.LearnerLags{}, &zab.TransferConfirmed{},
 	&zab.RoleEnded{}, &zab.Finished{},

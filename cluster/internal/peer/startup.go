@@ -61,7 +61,7 @@ func (m *Machine) load(kept *tree.Shared, next func()) {
 	}
 	m.onDisk(Load{Kept: kept, Configured: m.members.Kept().Configured}, func(outcome Done) {
 		err := outcome.Err
-		if err == nil && m.members.checkMissing() != nil {
+		if err == nil && m.members.checkHistory() != nil {
 			err = m.members.doubt(outcome.Result.(History).Epochs)
 		}
 		if err != nil {

@@ -101,7 +101,7 @@ func (m *Machine) outdated(event Event) {
 	case *zab.LearnerActive:
 		m.closeLog(e.State) // the next role reads the log from disk
 	case *zab.MembersCommitted:
-		m.members.apply(e.Members, true) // a committed membership applies in every state
+		m.members.apply(e.Members) // a committed membership applies in every state
 	case election.Restarted:
 		// The next search or role sends the election actor everything that it needs.
 	case *messages.Elected, election.LeaderElsewhere:

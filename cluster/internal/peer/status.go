@@ -22,8 +22,8 @@ type Status struct {
 	Lagging   bool
 	Candidacy *Candidacy
 
-	OutdatedList    bool
-	ListAdvice      string
+	List            messages.Membership
+	Founders        int
 	LastEnd         *RoleEnd
 	TransferFault   string
 	UnsteadyUntilUs int64
@@ -88,14 +88,16 @@ func (s *status) become(state messages.ServerState, leader messages.ServerID) {
 // show publishes what this server is doing, for commands and metrics.
 func (s *status) show() {
 	m := s.m
-	s.Members, s.Moved, s.Epoch = m.members.Current(), m.members.moves.lines, m.epochs.Current
+	s.Members = m.members.Located()
+	s.Moved = m.members.moves.lines
+	s.Epoch = m.epochs.Current
 	if s.State == messages.Looking {
 		s.Epoch = 0
 	}
 	s.CommonFeatures, s.KeeperBlockers = m.identity.commonFeatures()
-	s.OutdatedList, s.ListAdvice = false, ""
-	if m.members.ignored != "" && supersedes(s.Members, m.config.Membership) {
-		s.OutdatedList, s.ListAdvice = m.members.choice == outdatedList, listAdvice(m.members.ignored, m.config.Membership, s.Members)
+	s.Founders = m.identity.founders()
+	if !m.config.Joined {
+		s.List = m.members.Kept().Configured
 	}
 	s.Features = m.identity.Features
 	s.shown = s.Status

@@ -115,10 +115,7 @@ func (f *following) end(zxid messages.Zxid, done func(error)) {
 	})
 }
 
-// publishTakeOver publishes that this server's ensemble has taken over ZooKeeper's data. Membership versions continue from the zxid of
-// the takeover, so that clients that watch /zookeeper/config never see the version decrease.
+// publishTakeOver publishes that this server's ensemble has taken over ZooKeeper's data.
 func (f *following) publishTakeOver() {
-	f.m.members.CountSince(f.mark.Zxid + 1)
-	f.m.members.unannounced = true
 	f.show(&zookeeper.Status{Phase: zookeeper.PhaseTakenOver, Epoch: f.mark.Epoch, Zxid: f.mark.Zxid})
 }

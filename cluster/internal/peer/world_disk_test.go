@@ -19,13 +19,15 @@ type facts struct {
 	History
 	Snapshots
 
-	Last       messages.Zxid          // the end of the history
-	Tail       []messages.Proposal    // the part of the log that the pipeline's tree lacks
-	Logged     string                 // the membership in the tree
-	Recovery   *messages.RecoveryMark // the mark in the tree; one without an epoch is unreadable
-	NoNodes    bool                   // the tree has only the initial nodes
-	NoSpace    bool                   // the disk is still full
-	Stored     persistence.Memberships
+	Last       messages.Zxid           // the end of the history
+	Tail       []messages.Proposal     // the part of the log that the pipeline's tree lacks
+	Logged     string                  // the membership in the tree
+	Recovery   *messages.RecoveryMark  // the mark in the tree; one without an epoch is unreadable
+	NoNodes    bool                    // the tree has only the initial nodes
+	NoSpace    bool                    // the disk is still full
+	Stored     persistence.Memberships // by default, a member has stored its list
+	NoFile     bool                    // the file membership is missing
+	LoggedAt   messages.Zxid           // the transaction that has written Logged, or 0; it is a reconfiguration if it is the version
 	StoredErr  error
 	Mark       persistence.Following
 	Awaited    messages.ServerID
@@ -55,6 +57,9 @@ var trees = map[string]*tree.Tree{}
 // currentTree returns the tree that the facts describe.
 func (w *world) currentTree() *tree.Tree {
 	key := fmt.Sprint(w.NoNodes, w.Recovery)
+	if w.LoggedAt != 0 {
+		key += fmt.Sprint(w.LoggedAt, w.Logged)
+	}
 	if trees[key] == nil {
 		trees[key] = w.newTree()
 	}
@@ -79,6 +84,16 @@ func (w *world) newTree() *tree.Tree {
 	if w.Recovery != nil {
 		create(messages.RecoveryPath, []byte(marker(w.Recovery.Epoch != 0, string(w.Recovery.Encode()))))
 	}
+	if w.LoggedAt != 0 {
+		txn := &messages.SetDataTxn{Path: messages.ConfigPath, Data: []byte(w.Logged), Version: 1}
+		if logged, _ := messages.ParseMembership(w.Logged); logged.Version == w.LoggedAt {
+			txn.Version = messages.ReconfigVersion
+		}
+		t.Continue(w.LoggedAt-1, t.ConfigNode())
+		if err := t.Apply(&messages.TxnHeader{Zxid: w.LoggedAt, Op: messages.OpSetData}, txn, &tree.Result{}); err != nil {
+			panic(err)
+		}
+	}
 	return t
 }
 
@@ -93,6 +108,9 @@ func (w *world) runTask(job Disk, err error) Done {
 	w.written = nil
 	switch t := job.Task.(type) { // these have an effect or a result even if they fail
 	case ReadFiles:
+		if len(w.Stored.Current.Members) == 0 && w.Member && !w.NoFile && w.StoredErr == nil {
+			w.Stored = persistence.Memberships{Configured: w.Membership, Current: w.Membership}
+		}
 		out.Result = Files{
 			Members: w.Stored, MembersFound: len(w.Stored.Current.Members) > 0, MembersErr: w.StoredErr, Following: w.Mark, Awaited: w.Awaited,
 			Identity: w.Identity,

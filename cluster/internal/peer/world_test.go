@@ -252,7 +252,7 @@ func (w *world) send(e Send) {
 	case *zab.MembersSaved:
 		task, ok := w.written.(WriteMembership)
 		ok = ok && (m.Version == 0 || task.Kept.Proposed.Version == m.Version)
-		require(ok || !w.Reconfig, "a membership is durable before it is acknowledged")
+		require(ok, "a membership is durable before it is acknowledged")
 	}
 	if e.To == Self {
 		w.respond(nameOf(e.Message), func(error) { w.post(e.Message) })

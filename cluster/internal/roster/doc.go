@@ -22,15 +22,12 @@
 //   - The acknowledgments that admit a new directory also prove that the leader had not been deposed, so it is safe to lose the
 //     acceptedEpoch in the old directory.
 //   - A configured member with no directory in the roster is treated as having a new directory, because a server with an outdated roster
-//     cannot tell a first start from a lost disk. This has a cost: if two of three servers bootstrap an ensemble and one of them stops, the
-//     third cannot complete a quorum unless it has synchronized before. With bootstrapExpect this cannot happen, because the first leader
-//     admits every server that it waited for.
+//     cannot tell a first start from a lost disk. This has a cost: if bootstrapExpect lets two of three servers found an ensemble and one
+//     of them stops, the third cannot complete a quorum unless it has synchronized before. By default this cannot happen, because the first
+//     leader waits for all voters, and admits them.
 //   - A directory from early 0.1, which has no identity, is admitted on first contact, which rolling upgrades require.
 //
 // # Limits
-//
-// Members that were removed by editing the configurations keep their roster entries. If they are listed again with their old directories
-// and are a quorum, they can elect a leader without the later writes, unless a member that has those writes is able to lead.
 //
 // A copy of a member's own directory has the same id, so a rollback to such a copy is not detected. Neither is a standalone run of 0.1 on a
 // directory that already has the file "origin".

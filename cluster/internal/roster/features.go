@@ -42,6 +42,11 @@ func (f Features) Assumed(server messages.ServerID) messages.Features {
 	return cmp.Or(f.Of(server), f.Of(NewMembers))
 }
 
+// Lack reports whether a member is known to lack a feature.
+func (f Features) Lack(members messages.Membership, feature messages.Features) bool {
+	return slices.ContainsFunc(members.Members, func(m messages.Member) bool { return f.Of(m.ID) != 0 && f.Of(m.ID)&feature == 0 })
+}
+
 // Write returns the list with the features that a server has in the given epoch. The entry gets a higher version than all others.
 func (f Features) Write(server messages.ServerID, features messages.Features, epoch uint32) Features {
 	version := messages.MakeZxid(epoch, 0)

@@ -76,8 +76,8 @@ func (o *operator) must(err error) {
 	}
 }
 
-// list writes a zoo.cfg that lists these machines, and a myid file, on each of them. A single machine becomes a standalone server.
-// For the production profile, see listHosts.
+// list writes a zoo.cfg that lists these machines, and a myid file, on each of them. A single machine becomes a standalone server,
+// which has no myid. For the production profile, see listHosts.
 func (o *operator) list(numbers ...int) {
 	o.t.Log("list", numbers)
 	before, members := o.machines(o.listed), o.machines(numbers)
@@ -88,6 +88,9 @@ func (o *operator) list(numbers ...int) {
 	}
 	for _, m := range members {
 		m.Configure(members...)
+	}
+	if len(members) == 1 {
+		o.must(os.RemoveAll(filepath.Join(members[0].DataDir(), "myid")))
 	}
 }
 

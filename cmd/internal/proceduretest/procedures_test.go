@@ -25,11 +25,13 @@ type procedure struct {
 
 var (
 	newDirectory = regexp.MustCompile(`^down: .*new data director`)
+	awaitsVoters = regexp.MustCompile(`^down: (.*new data director|waiting for bootstrap)`)
 
 	wipedMajority = &difference{situation: "A majority of the voters has empty data directories", cause: newDirectory}
 	voterIsDown   = &difference{situation: "A voter is down, and the quorum needs", cause: newDirectory}
 	neverSeen     = &difference{situation: "Two of three members form a new ensemble", cause: newDirectory}
 	movedCopies   = &difference{situation: "A majority of the voters gets both new addresses and copies", cause: newDirectory}
+	onlySurvivors = &difference{situation: "The `server.N` lines name only the survivors", cause: regexp.MustCompile(`^(down|unknown): `)}
 	replacedDisk  = &difference{situation: "A member starts from a data directory", cause: regexp.MustCompile(`was replaced by`), resets: 3}
 )
 
@@ -61,7 +63,7 @@ var losses = []procedure{
 		o.start(2)
 	}},
 	{
-		name: "wiped majority starts first", voters: 3, keys: []string{"bootstrapExpect=3"}, differs: wipedMajority, zooKeeperLosesData: true,
+		name: "wiped majority starts first", voters: 3, differs: wipedMajority, zooKeeperLosesData: true,
 		steps: func(o *operator) {
 			o.stop(1, 2, 3)
 			o.wipe(2, 3)
@@ -72,12 +74,21 @@ var losses = []procedure{
 	},
 	{
 		name: "two of three start first, and one is lost", voters: 3, stopped: true, differs: neverSeen,
+		keys:      []string{"bootstrapExpect=2"},
 		plainOnly: "troupe init sets bootstrapExpect, so two of three members do not bootstrap an ensemble",
 		steps: func(o *operator) {
 			o.start(1, 2)
 			o.check()
 			o.kill(2)
 			o.start(3)
+		},
+	},
+	{
+		name: "only the survivors are listed", voters: 5, differs: onlySurvivors, plainOnly: "troupe init writes no server.N lines",
+		steps: func(o *operator) {
+			o.kill(3, 4, 5)
+			o.list(1, 2)
+			o.restart(1, 2)
 		},
 	},
 }
@@ -188,7 +199,7 @@ var addresses = []procedure{
 	}},
 }
 
-// resizeRolling changes the number of members in the order that the manual gives.
+// resizeRolling changes the number of members in the order that ZooKeeper needs.
 func resizeRolling(o *operator, size int) {
 	old := o.listed
 	if size < len(old) {
@@ -215,7 +226,7 @@ func resizeStopped(o *operator, size int) {
 func startAdded(o *operator, first int) {
 	for _, n := range o.listed[min(first, len(o.listed)):] {
 		o.start(n)
-		o.awaitServingOr(newDirectory)
+		o.awaitServingOr(awaitsVoters)
 	}
 }
 

@@ -22,8 +22,8 @@
         - code: no_leader
           public: true
           next: troupe status --watch
-    - meaning: "*Down.* A new ensemble waits for `bootstrapExpect` servers."
-      fix: Start the others.
+    - meaning: "*Down.* A new ensemble waits for its voters."
+      fix: Start them, or mount the volumes.
       kinds:
         - code: awaits_bootstrap
           text: waiting for more servers to bootstrap the ensemble
@@ -52,17 +52,11 @@
         - code: few_voters
           text: the ensemble has fewer voters than expected
           next: troupe help membership
-    - meaning: "*Note.* A member ignores its outdated or overruled `server.N` lines."
-      fix: Keep them after a recovery. Otherwise the message names the commands that lead to the listed voters.
+    - meaning: "*Note.* Some `server.N` lines name other voters than the ensemble has."
+      fix: If they are intended, take the step that the message names.
       kinds:
-        - code: outdated_member_list
-          text: it ignores the outdated member list in its configuration
-          next: troupe help membership
-    - meaning: The leader is not in the queried server's member list.
-      fix: Finish or undo the change of members.
-      kinds:
-        - code: unlisted_leader
-          text: the leader is not in the member list of the queried server
+        - code: member_list
+          text: a member list is not in effect
           next: troupe help membership
     - meaning: The leader has lost contact with the queried server, or with a quorum.
       fix: Check the network.

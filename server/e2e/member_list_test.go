@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -37,15 +38,16 @@ func TestOriginalConfigurationAfterReconfiguration(t *testing.T) {
 		restore(without)
 		m.Start()
 		m.AwaitServing()
-		if body := m.HTTP(http.MethodGet, "/status", "").Body; strings.Contains(body, "outdated_member_list") != (without == "") {
+		if body := m.HTTP(http.MethodGet, "/status", "").Body; strings.Contains(body, `"code":"member_list"`) != (without == "") {
 			t.Errorf("the status without the lines %q: %s", without, body)
 		}
 		m.Stop()
 	}
-	restore(`server\.\d=.*`) // this directory has never had a standalone configuration
+	restore(`server\.\d=.*`)
 	m.Set("clientPort=" + m.Address()[strings.LastIndex(m.Address(), ":")+1:])
-	m.Start()
-	m.AwaitMode("standalone")
+	if err := m.TryStart(); err == nil || !strings.Contains(err.Error(), "belongs to an ensemble") {
+		t.Fatalf("the standalone start: %v", err)
+	}
 }
 
 func TestStandaloneConfigurationAfterGrowth(t *testing.T) {
@@ -108,7 +110,7 @@ func TestOriginalConfigurationAfterRecovery(t *testing.T) {
 		m.Start()
 		m.AwaitMode("leader")
 		body := m.HTTP(http.MethodGet, "/status", "").Body
-		const advice = "so it uses the stored voters (1); if those are intended, no action is needed"
+		const advice = "it waits for servers 2, 3 to run with the same list"
 		if reconfig == "reconfigEnabled=false" && !strings.Contains(body, advice) {
 			t.Errorf("the status must report the list without advising an edit, which could make the survivor standalone: %s", body)
 		}
@@ -123,4 +125,56 @@ func TestOriginalConfigurationAfterRecovery(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+// An edited list waits for its last voter, and then grows and shrinks the ensemble.
+func TestEditedListTakesEffect(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.New(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys("standaloneEnabled=false")})
+	first := e.Members[0]
+	third := e.Members[2]
+	awaitVoters := func(n int) {
+		t.Helper()
+		servertest.Eventually(t, "the list takes effect", func() bool {
+			return strings.Contains(first.HTTP(http.MethodGet, "/status", "").Body, fmt.Sprintf(`"voters":%d,`, n))
+		})
+	}
+	relist := func(list []*servertest.Member, restarted ...*servertest.Member) {
+		for _, m := range restarted {
+			m.Stop()
+			m.Configure(list...)
+			m.Start()
+		}
+	}
+	relist(e.Members[:2], e.Members[:2]...)
+	e.AwaitServing()
+	createRetrying(t, first.Connect(), "/kept")
+	relist(e.Members, e.Members[:2]...)
+	servertest.Eventually(t, "the status names the missing voter", func() bool {
+		return strings.Contains(first.HTTP(http.MethodGet, "/status", "").Body, "it waits for server 3 to run with the same list")
+	})
+	awaitVoters(2)
+	third.Start()
+	awaitVoters(3)
+	e.Members[1].Stop()
+	relist([]*servertest.Member{first, third}, first, third)
+	awaitVoters(2)
+	if _, _, err := third.Connect().Get(t.Context(), "/kept"); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestFoundersNameTheMissingVoter(t *testing.T) {
+	t.Parallel()
+	e := servertest.New(t, servertest.Options{Voters: 3})
+	e.Members[0].Start()
+	e.Members[1].Start()
+	const advice = "start server 3; if the ensemble has had data"
+	e.Members[0].AwaitLog(advice)
+	servertest.Eventually(t, "the status names server 3", func() bool {
+		return strings.Contains(e.Members[0].HTTP(http.MethodGet, "/status", "").Body, "found 2 of 3 servers; "+advice)
+	})
+	e.Members[2].Start()
+	e.AwaitServing()
 }

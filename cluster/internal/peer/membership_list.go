@@ -1,0 +1,75 @@
+package peer
+
+import (
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// This file applies a server's own list to its view. The list gives addresses and the wish to vote, but never changes a quorum.
+
+// request records what this server's list requests. With reconfigEnabled, that is at most new addresses for all members, because a
+// reconfiguration would need a quorum at the old ones.
+func (v *MembershipView) request(list messages.Membership, reconfigEnabled bool) {
+	v.list = messages.Membership{}
+	v.listMovesOnly = reconfigEnabled
+	v.moves.exclusive = movesAll(list, v.kept.Current, v.kept.Former)
+	if v.moves.exclusive || !reconfigEnabled {
+		v.list = list
+	}
+}
+
+// movesAll reports whether a list gives the members none of their addresses, as after a move or in a copy of the ensemble. A wildcard shows
+// no address, and a list with former addresses is an old one.
+func movesAll(list, current, former messages.Membership) bool {
+	for _, known := range slices.Concat(current.Members, former.Members) {
+		listed, _ := list.Member(known.ID)
+		stays := func(at messages.MemberAddress) bool { return !at.Wildcard() && slices.Contains(known.Addresses, at) }
+		if slices.ContainsFunc(listed.Addresses, stays) {
+			return false
+		}
+	}
+	return !slices.EqualFunc(list.Members, current.Members, messages.Member.Equal)
+}
+
+// requested returns the list that this server sends to the leader. It has no members if there is none. A server that is not a member sends
+// its list even with reconfigEnabled, so that the leader can add it back at its present address after a recovery.
+func (ms *membership) requested() messages.Membership {
+	switch {
+	case !ms.listMovesOnly:
+		return ms.list
+	case len(ms.list.Members) > 0:
+		return ms.Located()
+	case !ms.IsMember():
+		return ms.m.config.Membership
+	}
+	return messages.Membership{}
+}
+
+// Located returns the current membership with the addresses in this server's list.
+func (v *MembershipView) Located() messages.Membership { return v.kept.Current.At(v.list) }
+
+// settleList ends a move of all members once the current membership has its addresses. The former addresses are forgotten, because the
+// original of a copy may still run there.
+func (v *MembershipView) settleList() {
+	if !v.moves.exclusive || len(v.list.Members) == 0 || movesAll(v.list, v.kept.Current, messages.Membership{}) {
+		return
+	}
+	v.kept.Former = messages.Membership{}
+	v.moves.exclusive = false
+	if v.listMovesOnly {
+		v.list = messages.Membership{}
+	}
+}
+
+// mayDial reports whether this server may connect to a member. If its list moves all members, it dials only the listed ones.
+func (v *MembershipView) mayDial(id messages.ServerID) bool {
+	_, listed := v.list.Member(id)
+	return listed || len(v.list.Members) == 0 || !v.moves.exclusive
+}
+
+// listedRole returns the role that this server's list requests for it, if it requests one.
+func (v *MembershipView) listedRole() (role messages.MemberRole, requested bool) {
+	line, listed := v.list.Member(v.self)
+	return line.Role, listed && !v.listMovesOnly
+}

@@ -1,0 +1,123 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/wording"
+)
+
+// pendingList is a member list whose voters are not those of the ensemble.
+type pendingList struct {
+	messages.Membership
+	servers []messages.ServerID // that run with it
+	ignored bool                // they have reconfigEnabled
+}
+
+// otherVoters returns the lines of a list, or "" if it is empty or has the voters of a membership.
+func otherVoters(list, members messages.Membership) string {
+	if quorum.Same(list, members) {
+		return ""
+	}
+	return list.Lines()
+}
+
+// pendingLists groups the servers by their lists.
+func (a *assessment) pendingLists() (all []*pendingList) {
+	lines := map[messages.ServerID]string{}
+	if a.leader != nil {
+		for _, l := range a.leader.Learners {
+			lines[l.ID] = l.MemberList
+		}
+	}
+	for id, answer := range a.answers {
+		if f := answer.Facts; f != nil && !a.foreign(f) {
+			lines[id] = f.MemberList
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(lines)) {
+		list, err := messages.ParseMembership(lines[id])
+		if err != nil || otherVoters(list, a.members) == "" {
+			continue
+		}
+		f := cmp.Or(a.answers[id].Facts, a.leader)
+		ignored := f != nil && !f.ReconfigDisabled
+		i := slices.IndexFunc(all, func(p *pendingList) bool { return p.ignored == ignored && quorum.Same(p.Membership, list) })
+		if i < 0 {
+			i = len(all)
+			all = append(all, &pendingList{Membership: list, ignored: ignored})
+		}
+		all[i].servers = append(all[i].servers, id)
+	}
+	return all
+}
+
+// memberLists adds a note for each list that is not in effect, with the step that would make it so.
+func (a *assessment) memberLists() {
+	for _, list := range a.pendingLists() {
+		step := a.awaitedBy(list)
+		if list.ignored {
+			step = "with reconfigEnabled, only commands change the members. If the listed voters are intended, run as a superuser: " +
+				a.commandsFor(list.Membership)
+		}
+		a.find(memberList, Note, 0, "the member list of %s names the voters %s, but the ensemble has %s; %s",
+			wording.Servers(list.servers), quorum.Describe(list.Membership), quorum.Describe(a.members), step)
+	}
+}
+
+// awaitedBy describes what a request lacks.
+func (a *assessment) awaitedBy(list *pendingList) string {
+	if a.Leader == 0 {
+		return "only a leader can change that, so start a majority of the present voters, or run troupe recover if it is permanently lost"
+	}
+	ready := func(id messages.ServerID) bool {
+		l, _ := a.learner(id)
+		return slices.Contains(list.servers, id) && (id == a.Leader || l.Synced)
+	}
+	if lacking := slices.DeleteFunc(list.Voters(), ready); len(lacking) > 0 {
+		return fmt.Sprintf("it waits for %s to run with the same list", wording.Servers(lacking))
+	}
+	if !a.rule.Quorum(ready) {
+		return "it waits for a majority of the present voters, so write it on " +
+			wording.Servers(slices.DeleteFunc(a.members.Voters(), ready)) + " too, and restart there"
+	}
+	return "the leader is changing the members"
+}
+
+// awaitedByList reports whether a request that is not in effect would make a server a member.
+func (a *assessment) awaitedByList(id messages.ServerID) bool {
+	return slices.ContainsFunc(a.pendingLists(), func(list *pendingList) bool {
+		_, listed := list.Member(id)
+		return listed && !list.ignored
+	})
+}
+
+// commandsFor returns the commands that lead from the current voters to the listed ones. They remove stopped voters first, because each
+// change needs a quorum of the new voters.
+func (a *assessment) commandsFor(list messages.Membership) string {
+	var stopped, added, running []string
+	for _, m := range list.Members {
+		if slices.Contains(list.Voters(), m.ID) != a.rule.Votes(m.ID) {
+			added = append(added, fmt.Sprintf("troupe cli reconfig -add '%d=%s'", m.ID, m))
+		}
+	}
+	for _, id := range a.rule.Voters() {
+		switch _, listed := list.Member(id); {
+		case listed:
+		case a.responds(id):
+			running = append(running, fmt.Sprint("troupe leave ", id))
+		default:
+			stopped = append(stopped, fmt.Sprint("troupe leave ", id))
+		}
+	}
+	commands := slices.Concat(stopped, added, running)
+	if len(commands) == 0 {
+		return "troupe cli reconfig -file with the new groups and weights"
+	}
+	return strings.Join(commands, " && ")
+}
