@@ -19,13 +19,31 @@ func (s *looking) recoverEnsemble(e Recover) {
 		s.answer(e.Answer, err)
 		return
 	}
-	s.onDisk(WriteOrder{e.Order}, func(outcome Done) {
-		if outcome.Err != nil {
-			s.answer(e.Answer, outcome.Err)
+	s.identity.storeKnownEnsemble(func(err error) {
+		if err != nil {
+			s.answer(e.Answer, err)
 			return
 		}
-		s.executeOrder(e.Answer)
+		s.onDisk(WriteOrder{e.Order}, func(outcome Done) {
+			if outcome.Err != nil {
+				s.answer(e.Answer, outcome.Err)
+				return
+			}
+			s.executeOrder(e.Answer)
+		})
 	})
+}
+
+// storeKnownEnsemble stores the roster that a server with a lost identity file has learned from others, and then calls done. After a crash
+// during the recovery, the server would otherwise lead alone under a new ensemble id. It may wait.
+func (id *identity) storeKnownEnsemble(done func(error)) {
+	if id.Roster.Confirmed || !id.known.Confirmed {
+		done(nil)
+		return
+	}
+	next := id.Identity
+	next.Roster = id.known
+	id.store(next, done)
 }
 
 // checkOrder returns an error unless an order is meant for this history.
