@@ -71,6 +71,7 @@ func TestFounderLosesItsDisk(t *testing.T) {
 		j.Set("bootstrapExpect=")
 	}
 	first.FS = disk.NewMemFS()
+	first.waitsFor("Only for a new ensemble", first.joinAddress())
 	first.Set("bootstrapExpect=3")
 	first.waitsFor("found 1 of 3 servers", first.joinAddress())
 
@@ -79,8 +80,7 @@ func TestFounderLosesItsDisk(t *testing.T) {
 	}
 	first.waitsFor("currently has no leader", first.joinAddress())
 
-	first.Set("bootstrapExpect=") // the first host now listens, and learns the members' addresses when they dial it
-	first.realTime = true         // on a busy machine, they need more than half a second for that
+	first.Set("bootstrapExpect=") // it learns the members' addresses when they dial it
 	mustStartAll(t, []*joiner{first, list[2]}, first.joinAddress())
 	first.mustHave("/kept")
 	first.await("[1 2 3]", "[]")

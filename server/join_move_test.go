@@ -124,7 +124,7 @@ func TestMoveWithAnObserver(t *testing.T) {
 			t.Parallel()
 			all := newJoiners(t, 4)
 			members, spare := all[:2], all[2:]
-			members[0].mustStart(members[0].joinAddress())
+			members[0].mustFound()
 			members[1].Set("peerType=observer")
 			members[1].mustStart(members[0].joinAddress())
 			members[0].mustWrite("/kept")

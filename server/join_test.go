@@ -28,8 +28,6 @@ import (
 type joiner struct {
 	*servertest.Member
 	t *testing.T
-
-	realTime bool // it joins without fastClock
 }
 
 // newJoiners creates servers with their own ports and empty disks. They are standalone servers until a start names hosts to join.
@@ -80,9 +78,7 @@ func (c fastClock) MonoUs() int64 { return 20 * c.Clock.MonoUs() }
 
 // launch joins on a fast clock, and then starts the server without waiting until it serves. It may be called on any goroutine.
 func (j *joiner) launch(ctx context.Context, o server.Options) error {
-	if !j.realTime {
-		o.Clock = fastClock{engine.RealClock()}
-	}
+	o.Clock = fastClock{engine.RealClock()}
 	if _, err := server.Join(ctx, o); err != nil {
 		return err
 	}
@@ -93,6 +89,13 @@ func (j *joiner) launch(ctx context.Context, o server.Options) error {
 func (j *joiner) mustStart(hosts ...string) {
 	j.t.Helper()
 	mustStartAll(j.t, []*joiner{j}, hosts...)
+}
+
+// mustFound starts the server as the only founder of an ensemble.
+func (j *joiner) mustFound() {
+	j.t.Helper()
+	j.Set("bootstrapExpect=1")
+	j.mustStart(j.joinAddress())
 }
 
 // mustStartAll starts servers concurrently. They may wait for each other, so the first failure cancels the other starts.
@@ -225,7 +228,7 @@ func TestEnsembleGrowsByJoining(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 5, "members.removeAfter=2")
 	first := list[0]
-	first.mustStart(first.joinAddress())
+	first.mustFound()
 	w := startWriter(t, first)
 	list[1].mustStart(first.joinAddress())
 	list[2].mustStart(first.Address()) // the client port works too
@@ -277,7 +280,7 @@ func TestLostMemberIsReplaced(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 4)
 	first, second, third, spare := list[0], list[1], list[2], list[3]
-	first.mustStart(first.joinAddress())
+	first.mustFound()
 	second.mustStart(first.joinAddress())
 	first.await("[1 2]", "[]")
 	third.mustStart(first.joinAddress())
@@ -309,7 +312,7 @@ func TestInterruptedJoinIsRepeated(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 2)
 	first, next := list[0], list[1]
-	first.mustStart(first.joinAddress())
+	first.mustFound()
 	kept := disk.NewMemFS()
 	for point, done := 0, false; !done; point++ {
 		cut := disk.NewFaultFS(kept)
@@ -339,7 +342,7 @@ func TestAllBeginOneEnsemble(t *testing.T) {
 	list, stranger := list[:3], list[3]
 	hosts := []string{list[0].joinAddress(), list[1].joinAddress(), list[2].joinAddress()}
 	for _, j := range list {
-		j.Set("members.leaveAtStop=true", "sslQuorum=true", "ssl.quorum.trustStore.location="+authority.Trust(),
+		j.Set("bootstrapExpect=3", "members.leaveAtStop=true", "sslQuorum=true", "ssl.quorum.trustStore.location="+authority.Trust(),
 			"ssl.quorum.keyStore.location="+authority.Store(certtest.Named("server", "127.0.0.1")))
 	}
 	mustStartAll(t, list, hosts...)

@@ -8,9 +8,8 @@ var joinGroup = &keyGroup{
 	keys: []*keyRow{
 		keyList("join", "", func(c *Config) any { return &c.Join.Hosts },
 			"Hosts of a running ensemble for this server to join, as host or host:port separated by commas. The port is the election port or the "+
-				"client port. The server joins as an observer and becomes a voter once it is in sync, unless peerType=observer. For a new ensemble, "+
-				"set bootstrapExpect. If bootstrapExpect is not set, the first host in the list (or pod 0 of a StatefulSet) waits ten seconds for a "+
-				"member to contact it. If no member does, that host bootstraps the ensemble alone.").ours(),
+				"client port. The server joins as an observer and becomes a voter once it is in sync, unless peerType=observer. A new ensemble "+
+				"also needs bootstrapExpect. Without it, the server waits for a member.").ours(),
 		keyCount("bootstrapExpect", "0", 0, func(c *Config) any { return &c.Join.BootstrapExpect },
 			"Number of voters in a new ensemble. It must have the same value on all of these servers. They wait, and bootstrap the ensemble only "+
 				"when that many servers are in contact and none has been a member. The key applies whether the ensemble is configured with `join` or "+

@@ -23,15 +23,13 @@ type Bootstrap struct {
 	Standing Standing
 	Seed     string // identifies the data that an empty server will load at startup, such as a backup; empty if none
 	Observer bool
-	Expect   int // bootstrapExpect; if 0, the first host founds the ensemble alone
+	Expect   int // bootstrapExpect; if 0, this server only joins an existing ensemble
 	Pod      int // its StatefulSet ordinal, or -1
 
 	ips       []string // the addresses of this machine
 	rounds    int
 	started   int64            // time of the first round
-	notFirst  bool             // this server is not the first host
-	listening bool             // this server is the first host and has confirmed that the name resolves to it
-	since     int64            // when the listening field became true
+	firstHost bool             // isFirst has been true in some round, so this server may found an ensemble with its stored data
 	missing   map[string]int64 // when each name first failed to resolve
 	peers     map[string]int64 // election addresses of other servers, and when they were last seen
 	gossiped  []string         // addresses that other servers published in the last round
@@ -66,11 +64,11 @@ type Decision struct {
 }
 
 const (
-	// aloneListenMs is how long a server waits before it bootstraps an ensemble alone. If it already belongs to an ensemble, the members
-	// dial it during that time.
-	aloneListenMs = 10_000
-	// expectListenMs replaces aloneListenMs when bootstrapExpect is set. It can be short because members dial at least every 600 ms.
-	expectListenMs = 1000
+	// emptyListenMs is how long an empty server waits before it bootstraps an ensemble. If it already belongs to an ensemble, the members
+	// dial it during that time, at least every 600 ms.
+	emptyListenMs = 1000
+	// storedListenMs replaces emptyListenMs for a server with data, which becomes the only first voter.
+	storedListenMs = 10_000
 	// peerExpiryMs is how long a server that is not in Hosts is still queried after it was last seen.
 	peerExpiryMs = 10_000
 	// unresolvedTimeoutMs is how long a name must fail to resolve before its pod counts as absent. The delay is needed because headless
@@ -82,10 +80,10 @@ const (
 // Presence returns the state that this server publishes.
 func (b *Bootstrap) Presence() Presence {
 	return Presence{
-		Process: b.Process, ID: b.Line.ID, Begins: b.Expect > 0 || !b.notFirst && b.Pod <= 0, Revision: revision,
+		Process: b.Process, ID: b.Line.ID, Begins: b.Expect > 0, Revision: revision,
 		Waiting: &waitingState{
 			Line: b.Line.String(), Expect: b.Expect, Standing: b.Standing, Seed: b.Seed, Known: b.contacted, Promise: b.promise,
-			Founder: b.Expect > 0 && !b.Observer && b.Pod < b.Expect && (b.Standing != Stored || b.listening),
+			Founder: b.Expect > 0 && !b.Observer && b.Pod < b.Expect && (b.Standing != Stored || b.firstHost),
 			Peers:   slices.Sorted(maps.Keys(b.peers)), IPs: b.ips,
 		},
 	}
@@ -148,10 +146,7 @@ func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	}
 	b.learn(round, now)
 	list := b.findings(round, now)
-	first := b.isFirst(list)
-	if b.notFirst = !first; first && !b.listening {
-		b.listening, b.since = true, now
-	}
+	b.firstHost = b.firstHost || b.isFirst(list)
 	if d, ok := b.completeFounding(round); ok {
 		return d
 	}
@@ -164,25 +159,25 @@ func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	case ok:
 		b.withdraw()
 		return d
-	case b.Expect > 0:
-		return b.found(round, now)
+	case b.Expect == 0:
+		return Decision{Waits: b.noMember(list)}
 	}
-	if v := judge(list, first); !v.bootstrap {
-		return Decision{Waits: v.waits}
-	}
-	for _, s := range round {
-		if w := s.Presence.Waiting; w != nil && w.Standing == Stored && b.Standing == Empty {
-			return Decision{Waits: hasData(s.Address)}
-		}
-	}
-	if now-b.since < aloneListenMs {
-		return Decision{Waits: waitsAlone}
-	}
-	m := membershipOf([]messages.Member{b.Line})
-	return Decision{ID: m.Members[0].ID, Members: m}
+	return b.found(round, now)
 }
 
-const waitsAlone = "waiting 10 seconds before bootstrapping an ensemble alone, in case members that already know this server connect"
+// noMember explains the wait of a server without bootstrapExpect. It suggests no number, because Hosts need not list every voter, and
+// too low a number lets a server that has lost its disk found a second ensemble.
+func (b *Bootstrap) noMember(list []finding) string {
+	var reason strings.Builder
+	reason.WriteString("no member of an ensemble was found at " + strings.Join(b.Hosts, ", "))
+	for _, f := range list {
+		if f.kind == unclear || f.kind == absent {
+			reason.WriteString("; " + f.silence())
+		}
+	}
+	return reason.String() + ". If the ensemble exists, start its members or add a reachable one to --join. Only for a new ensemble, or to " +
+		"grow a standalone server, restart all servers with --bootstrap-expect set to the total number of voters"
+}
 
 // learn collects addresses and the evidence of an existing ensemble.
 func (b *Bootstrap) learn(round []Sighting, now int64) {
@@ -223,71 +218,6 @@ func at(round []Sighting, address string) Presence {
 	return Presence{}
 }
 
-// findings classifies the responses from the servers listed in Hosts.
-func (b *Bootstrap) findings(round []Sighting, now int64) (list []finding) {
-	for _, s := range round {
-		f := finding{where: s.Host, text: s.Problem}
-		switch p := s.Presence; {
-		case s.Host == "" || (p.Process == 0 && !s.Final && (s.owner != 0 || otherFamilyResponds(round, s))):
-			continue
-		case s.Unresolved:
-			f.kind = absent
-		case s.Final:
-			f.kind = incompatible
-		case p.Process == 0:
-		case p.Process == b.Process:
-			f.kind = self
-		case p.Members != "":
-			f.kind, f.address = member, s.Address
-		case p.Begins:
-			f.kind = bootstrapper
-		default:
-			f.kind = waiting
-		}
-		list = append(list, f)
-	}
-	b.awaitNames(list, now)
-	return list
-}
-
-// awaitNames changes the finding for an unresolved name from absent to unclear as long as the name may still resolve later.
-func (b *Bootstrap) awaitNames(list []finding, now int64) {
-	if b.missing == nil {
-		b.missing = map[string]int64{}
-	}
-	for i := range list {
-		f := &list[i]
-		if f.kind != absent {
-			delete(b.missing, f.where)
-			continue
-		}
-		if since, known := b.missing[f.where]; !known {
-			b.missing[f.where] = now
-		} else if b.Pod >= 0 && now-since >= unresolvedTimeoutMs {
-			continue
-		}
-		f.kind, f.text = unclear, "the name does not resolve yet"
-	}
-}
-
-// isFirst reports whether this server is pod 0 or, outside a StatefulSet, the only server at the first entry of Hosts. In both cases an
-// entry of Hosts must resolve to this server.
-func (b *Bootstrap) isFirst(list []finding) bool {
-	own := false
-	for _, f := range list {
-		switch {
-		case b.Pod >= 0:
-			own = own || f.kind == self && b.Pod == 0
-		case f.where != b.Hosts[0]:
-		case f.kind != self:
-			return false
-		default:
-			own = true
-		}
-	}
-	return own
-}
-
 // chooseMember picks the member to ask for admission. It prefers members that have a leader, and rotates among them because one may be
 // partitioned.
 func (b *Bootstrap) chooseMember(round []Sighting) (d Decision, ok bool) {
@@ -318,8 +248,8 @@ func (b *Bootstrap) chooseMember(round []Sighting) (d Decision, ok bool) {
 
 // obstacle returns a reason why this server must not found an ensemble even though no member responds.
 func (b *Bootstrap) obstacle(round []Sighting, list []finding) (d Decision, ok bool) {
-	if v := judge(list, false); v.fails != "" {
-		return Decision{Fails: v.fails}, true
+	if text := refusals(list); text != "" {
+		return Decision{Fails: text}, true
 	}
 	for _, s := range round {
 		if s.wrongToken && (s.Host != "" || s.claimedMembers != "") {
@@ -347,8 +277,8 @@ func (b *Bootstrap) obstacle(round []Sighting, list []finding) (d Decision, ok b
 	}
 	for _, f := range list {
 		if f.kind == unclear && b.Expect > 0 {
-			return Decision{Waits: fmt.Sprintf("%s; %s does not respond (%s) and may belong to an ensemble: start it, or remove it from --join",
-				b.progress(b.founders(round)), f.where, strings.TrimSpace(f.text))}, true
+			return Decision{Waits: fmt.Sprintf("%s; %s and may belong to an ensemble: start it, or remove it from --join",
+				b.progress(b.founders(round)), f.silence())}, true
 		}
 	}
 	return d, false

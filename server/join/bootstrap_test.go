@@ -240,14 +240,52 @@ func TestStandaloneDataContinue(t *testing.T) {
 	}
 }
 
-func TestFirstHostListensBeforeItStartsAlone(t *testing.T) {
-	w := newModel(t, 1, 0, "zk1")
-	w.runUntil(func() bool { return len(w.founded()) > 0 })
-	if w.wantFounders(1); w.now != aloneListenMs {
-		t.Errorf("it started after %d ms", w.now)
+func TestNoBootstrapWithoutTheNumberOfVoters(t *testing.T) {
+	for _, hosts := range [][]string{{"zk1"}, {"zk1", "zk2"}, {"zk1", "zk2", "zk9"}} {
+		for _, standing := range []Standing{Empty, Stored} {
+			for _, pod := range []int{-1, 0} {
+				w := newModel(t, 2, 0, hosts...)
+				first := w.nodes[0]
+				first.b.Standing = standing
+				first.b.Pod = pod
+				w.run()
+				waits := first.last.Waits
+				if len(w.founded()) > 0 || !strings.Contains(waits, "--bootstrap-expect set to the total number of voters") ||
+					strings.Contains(waits, "zk9 does not respond") != (len(hosts) == 3) || strings.Contains(waits, "zk2 does not respond") {
+					t.Errorf("hosts %v, %s, pod %d: founded %v; the first server: %+v", hosts, standing, pod, w.founded(), first.last)
+				}
+			}
+		}
 	}
+}
 
-	w = newModel(t, 3, 0, "zk1")
+// Up to release 0.7, the first host without bootstrapExpect founds an ensemble alone, so no other server may found one meanwhile.
+func TestNoBootstrapWhileAnEarlierReleaseWouldFoundAlone(t *testing.T) {
+	for _, begins := range []bool{false, true} {
+		w := newModel(t, 2, 1, "zk1")
+		b := w.nodes[0].b
+		w.nodes[1].b.Expect = 0
+		earlier := w.nodes[1].b.Presence()
+		earlier.Begins = begins
+		round := []Sighting{{Host: "zk1", Address: "zk1:3888", Presence: b.Presence()}, {Address: "zk2:3888", Presence: earlier}}
+		b.Step(round, 0)
+		if d := b.Step(round, emptyListenMs); (d.ID == 0) != begins {
+			t.Errorf("the other server would found an ensemble: %v; the decision: %+v", begins, d)
+		}
+	}
+}
+
+func TestIncompatibleHostEndsTheSearch(t *testing.T) {
+	for _, expect := range []int{0, 3} {
+		b := newModel(t, 1, expect, "zk2").nodes[0].b
+		if d := b.Step([]Sighting{{Host: "zk2", Address: "zk2:3888", Final: true, Problem: "is standalone"}}, 0); d.Fails != "zk2 is standalone" {
+			t.Errorf("bootstrapExpect=%d: %+v", expect, d)
+		}
+	}
+}
+
+func TestEmptyServerFindsTheMembersThatDialIt(t *testing.T) {
+	w := newModel(t, 3, 0, "zk1")
 	m := membership(t, line(1, "participant"), line(2, "participant"), line(3, "participant"))
 	*w.nodes[1] = node{name: "zk2"}
 	*w.nodes[2] = node{name: "zk3"}
@@ -271,11 +309,11 @@ func TestDualStackNameDoesNotBlockBootstrap(t *testing.T) {
 	b := newModel(t, 1, 1, "zk1").nodes[0].b
 	round := []Sighting{{Host: "zk1", Address: "10.0.0.1:3888", Presence: b.Presence()}, {Host: "zk1", Address: "10.0.0.2:3888"}}
 	b.Step(round, 0)
-	if d := b.Step(round, aloneListenMs); d.ID != 0 {
+	if d := b.Step(round, emptyListenMs); d.ID != 0 {
 		t.Error("it bootstraps although another server of the name is silent")
 	}
 	round[1].Address = "[fd00::1]:3888"
-	if d := b.Step(round, aloneListenMs); d.ID != 1 {
+	if d := b.Step(round, emptyListenMs); d.ID != 1 {
 		t.Errorf("%+v", d)
 	}
 }

@@ -92,7 +92,6 @@ func (c *Candidate) Waits() string {
 
 // Find returns the ensemble that has admitted this server, or a new one of which it is a founder. Only a new membership has version 0.
 func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.Membership, err error) {
-	warned := false
 	for {
 		round := c.runRound(ctx)
 		var d Decision
@@ -112,10 +111,6 @@ func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.
 				return id, m, err
 			}
 			d.Waits = "an ensemble exists, but cannot admit this server yet: " + err.Error()
-		case d.Waits == waitsAlone && !warned:
-			warned = true
-			c.Log.Warn().Msg("bootstrapExpect is not set: if this server has lost its disk and cannot reach the other members, it will start a " +
-				"second ensemble. To prevent that, set --bootstrap-expect to the number of voters on all servers")
 		}
 		c.decide(func(*Bootstrap, int64) { c.waits = d.Waits })
 		c.waitLog.Say(&c.Log, engine.MonoMs(c.Clock), "waiting to join an ensemble: "+d.Waits)
@@ -289,7 +284,8 @@ func (c *Candidate) queryAsClient(ctx context.Context, address string, silent Si
 	}
 	m, err := messages.ParseMembership(string(text))
 	if err != nil {
-		const remedy = "is standalone: restart it with --join and its own host name so that it admits other servers; its data is kept"
+		const remedy = "is standalone: restart it with --join and its own host name, and start all servers with --bootstrap-expect set to the " +
+			"total number of voters; its data is kept"
 		return Sighting{Address: silent.Address, Final: true, Problem: remedy}
 	}
 	for _, o := range m.Members {

@@ -6,7 +6,7 @@
 // working membership and a retry resumes the join. The leader also removes members on request (see PlanLeave) and after a long absence
 // (see Lost).
 //
-// With bootstrapExpect, a server never creates a new ensemble merely because other servers do not respond. No removal leaves the voters
+// Only servers with bootstrapExpect found an ensemble, and never merely because other servers do not respond. No removal leaves the voters
 // without a healthy quorum, and automatic removal always leaves at least max(3, bootstrapExpect) voters.
 //
 // With a join token, servers prove to each other that they have the token before they bootstrap an ensemble or admit a server (see

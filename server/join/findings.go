@@ -7,10 +7,9 @@ import (
 
 // finding is what a candidate has found at one address or name.
 type finding struct {
-	where   string
-	kind    findingKind
-	text    string // the problem, if the kind is unclear or incompatible
-	address string // the election address, if the kind is member
+	where string
+	kind  findingKind
+	text  string // the problem, if no server that can admit members has responded
 }
 
 type findingKind uint8
@@ -21,54 +20,82 @@ const (
 	absent                          // the name has been unresolved for long enough
 	incompatible                    // a server that cannot admit members
 	self                            // this server
-	waiting                         // another server that is looking for its ensemble
-	bootstrapper                    // a waiting server that would bootstrap an ensemble
-	member                          // a member of an ensemble
+	other                           // a member, or another server that is looking for its ensemble
 )
 
-// verdict is the conclusion from the findings.
-type verdict struct {
-	member    string // the member to ask for admission, if any
-	bootstrap bool   // bootstrap an ensemble
-	waits     string // the reason to wait
-	fails     string // the reason why this server can never be admitted
+// silence describes a finding that is unclear or absent.
+func (f finding) silence() string {
+	return fmt.Sprintf("%s does not respond (%s)", f.where, strings.TrimSpace(f.text))
 }
 
-// judge decides what a server does next. The argument named first specifies whether this server is the one that may bootstrap an
-// ensemble. Even then, it bootstraps only if all other servers respond that they are waiting too, because an unreachable server may
-// belong to an ensemble with data.
-func judge(list []finding, first bool) verdict {
-	var open, begins, refusals []string
-	found := false
+// refusals describes the incompatible servers, or returns "" if there are none.
+func refusals(list []finding) string {
+	var texts []string
 	for _, f := range list {
-		switch f.kind {
-		case member:
-			return verdict{member: f.address}
-		case self:
-			found = true
-		case unclear:
-			open = append(open, f.where+" ("+f.text+")")
-		case bootstrapper:
-			begins = append(begins, f.where)
-		case incompatible:
-			refusals = append(refusals, f.where+" "+f.text)
+		if f.kind == incompatible {
+			texts = append(texts, f.where+" "+f.text)
 		}
 	}
-	switch {
-	case len(refusals) > 0:
-		return verdict{fails: strings.Join(refusals, "; ")}
-	case !first && len(open) > 0:
-		return verdict{waits: "no member responds: " + strings.Join(open, ", ")}
-	case !first:
-		return verdict{waits: "no server has bootstrapped an ensemble yet; the first host of --join, or pod 0 of a StatefulSet, will do so"}
-	case len(open) > 0:
-		return verdict{waits: "cannot determine whether an ensemble exists at " + strings.Join(open, ", ") +
-			": start that server, or remove it from --join"}
-	case len(begins) > 0:
-		return verdict{waits: fmt.Sprintf("%s would also bootstrap an ensemble: give all servers the same --join", strings.Join(begins, ", "))}
-	case !found:
-		return verdict{waits: "this server cannot bootstrap an ensemble because it is not among the --join hosts; its own name may not resolve " +
-			"yet"}
+	return strings.Join(texts, "; ")
+}
+
+// findings classifies the responses from the servers listed in Hosts.
+func (b *Bootstrap) findings(round []Sighting, now int64) (list []finding) {
+	for _, s := range round {
+		f := finding{where: s.Host, text: s.Problem}
+		switch p := s.Presence; {
+		case s.Host == "" || (p.Process == 0 && !s.Final && (s.owner != 0 || otherFamilyResponds(round, s))):
+			continue
+		case s.Unresolved:
+			f.kind = absent
+		case s.Final:
+			f.kind = incompatible
+		case p.Process == 0:
+		case p.Process == b.Process:
+			f.kind = self
+		default:
+			f.kind = other
+		}
+		list = append(list, f)
 	}
-	return verdict{bootstrap: true}
+	b.awaitNames(list, now)
+	return list
+}
+
+// awaitNames changes the finding for an unresolved name from absent to unclear as long as the name may still resolve later.
+func (b *Bootstrap) awaitNames(list []finding, now int64) {
+	if b.missing == nil {
+		b.missing = map[string]int64{}
+	}
+	for i := range list {
+		f := &list[i]
+		if f.kind != absent {
+			delete(b.missing, f.where)
+			continue
+		}
+		if since, known := b.missing[f.where]; !known {
+			b.missing[f.where] = now
+		} else if b.Pod >= 0 && now-since >= unresolvedTimeoutMs {
+			continue
+		}
+		f.kind, f.text = unclear, "the name does not resolve yet"
+	}
+}
+
+// isFirst reports whether this server is pod 0 or, outside a StatefulSet, the only server at the first entry of Hosts. In both cases an
+// entry of Hosts must resolve to this server.
+func (b *Bootstrap) isFirst(list []finding) bool {
+	own := false
+	for _, f := range list {
+		switch {
+		case b.Pod >= 0:
+			own = own || f.kind == self && b.Pod == 0
+		case f.where != b.Hosts[0]:
+		case f.kind != self:
+			return false
+		default:
+			own = true
+		}
+	}
+	return own
 }

@@ -71,9 +71,9 @@ func (b *Bootstrap) progress(list []founder) string {
 // indicates an existing ensemble.
 func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 	list := b.founders(round)
-	listen := int64(expectListenMs)
+	listen := int64(emptyListenMs)
 	if b.Standing == Stored {
-		listen = aloneListenMs
+		listen = storedListenMs
 	}
 	reason := b.unfit(round, list)
 	switch {

@@ -144,36 +144,6 @@ func TestWhoIsRemoved(t *testing.T) {
 	}
 }
 
-// Only the first host bootstraps an ensemble, and only if it is certain that no other host already belongs to an ensemble.
-func TestJudge(t *testing.T) {
-	own := finding{where: "a", kind: self}
-	other := func(k findingKind) finding { return finding{where: "b", kind: k, address: "b:3888", text: "why"} }
-	for name, c := range map[string]struct {
-		list  []finding
-		first bool
-		want  verdict
-		waits string
-	}{
-		"alone":                       {list: []finding{own}, first: true, want: verdict{bootstrap: true}},
-		"all others wait":             {list: []finding{own, other(waiting), other(absent)}, first: true, want: verdict{bootstrap: true}},
-		"one can't be reached":        {list: []finding{own, other(waiting), other(unclear)}, first: true, waits: "cannot determine whether"},
-		"two would begin":             {list: []finding{own, other(bootstrapper)}, first: true, waits: "would also bootstrap an ensemble"},
-		"a member answers":            {list: []finding{own, other(unclear), other(member)}, first: true, want: verdict{member: "b:3888"}},
-		"not the first":               {list: []finding{own, other(bootstrapper)}, waits: "no server has bootstrapped"},
-		"not the first, none answers": {list: []finding{own, other(unclear)}, waits: "no member responds: b (why)"},
-		"own name is not known yet":   {list: []finding{other(absent)}, first: true, waits: "not among the --join hosts"},
-		"a server that runs alone":    {list: []finding{own, other(incompatible)}, first: true, want: verdict{fails: "b why"}},
-	} {
-		got := judge(c.list, c.first)
-		if !strings.Contains(got.waits, c.waits) || (got.waits == "") != (c.waits == "") {
-			t.Errorf("%s: waits for %q", name, got.waits)
-		}
-		if got.waits = ""; got != c.want {
-			t.Errorf("%s: %+v", name, got)
-		}
-	}
-}
-
 // A server that was removed requests admission again, and reports whether it was serving when it was removed.
 func TestMembershipIsRequestedAgain(t *testing.T) {
 	status := func(members messages.Membership, serves bool) cluster.Status {
@@ -266,11 +236,12 @@ func TestWhoIsAway(t *testing.T) {
 // records.
 func TestNamesWithoutAddress(t *testing.T) {
 	for pod, begins := range map[int]bool{-1: false, 0: true} {
-		c := &Bootstrap{Pod: pod, Hosts: []string{"a", "b"}}
+		b := newModel(t, 1, 1, "zk1", "zk2").nodes[0].b
+		b.Pod = pod
 		for _, now := range []int64{0, unresolvedTimeoutMs - 1, unresolvedTimeoutMs, 100 * unresolvedTimeoutMs} {
-			list := []finding{{where: "a", kind: self}, {where: "b", kind: absent}}
-			c.awaitNames(list, now)
-			if got, want := judge(list, c.isFirst(list)).bootstrap, begins && now >= unresolvedTimeoutMs; got != want {
+			round := []Sighting{{Host: "zk1", Address: "zk1:3888", Presence: b.Presence()}, {Host: "zk2", Unresolved: true}}
+			want := begins && now >= unresolvedTimeoutMs
+			if got := b.Step(round, now).ID != 0; got != want {
 				t.Errorf("pod %d after %d ms: begins an ensemble: %v", pod, now, got)
 			}
 		}

@@ -18,7 +18,7 @@ const (
 type Presence struct {
 	Process uint64            `json:"process"` // random identifier of the process
 	ID      messages.ServerID `json:"id"`      // 0 if it has no id yet
-	Begins  bool              `json:"begins"`  // it has no ensemble and would bootstrap one
+	Begins  bool              `json:"begins"`  // it has no ensemble and would bootstrap one; up to 0.7, even without bootstrapExpect
 	Members string            `json:"members"` // the current membership; empty while it has no ensemble
 
 	Revision int                 `json:"revision,omitempty"` // version of these calls; 0 for releases without the fields below

@@ -45,7 +45,7 @@ var namedKeys = []namedKey{
 	{"data-dir", "dataDir", "directory for snapshots, and for the transaction log unless --data-log-dir is set"},
 	{"data-log-dir", "dataLogDir", "directory for the transaction log"},
 	{"admin-port", "admin.serverPort", "HTTP port of the admin server; 0 picks a free port"},
-	{"join", "join", "join the ensemble that these hosts belong to: host[:port],…"},
+	{"join", "join", "join the ensemble of these hosts: host[:port],…; a new one needs --bootstrap-expect"},
 	{"bootstrap-expect", "bootstrapExpect", "bootstrap a new ensemble once this many empty servers have found each other"},
 	{"join-address", "join.address", "address at which other members reach this server: host, or host:quorumPort:electionPort"},
 	{"join-token-file", "join.tokenFile", "file with the secret that a server must have to join; the same on all servers"},
