@@ -113,7 +113,6 @@ func TestMemberListSentToLeaderWithoutTLS(t *testing.T) {
 // A client that sends back the lines that it has read must not delete the client addresses, whichever member has the key.
 func TestHiddenClientAddressesSurviveReconfig(t *testing.T) {
 	t.Parallel()
-	ctx := servertest.Context(t)
 	e := servertest.New(t, servertest.Options{Voters: 2, Observers: 1, Keys: servertest.Keys("reconfigEnabled=true", "skipACL=yes")})
 	observer := e.Members[2]
 	observer.Set("hideClientAddresses=true")
@@ -122,7 +121,20 @@ func TestHiddenClientAddressesSurviveReconfig(t *testing.T) {
 		known := e.Leader().Server().Env().Store.Identity().Features
 		return slices.ContainsFunc(known, func(f messages.FeatureEntry) bool { return f.Server == 3 && f.Features != 0 })
 	})
-	foreign := observer.Connect(func(o *client.Options) { o.NoReasons = true })
+	checkHiddenAddressesSurviveReconfig(t, observer, len(e.Members))
+}
+
+func TestJoinedServerHidesClientAddresses(t *testing.T) {
+	t.Parallel()
+	j := newJoiners(t, 1, "skipACL=yes")[0]
+	j.mustFound()
+	checkHiddenAddressesSurviveReconfig(t, j.Member, 1)
+}
+
+func checkHiddenAddressesSurviveReconfig(t *testing.T, m *servertest.Member, members int) {
+	t.Helper()
+	ctx := servertest.Context(t)
+	foreign := m.Connect(func(o *client.Options) { o.NoReasons = true })
 	shown, _, err := foreign.Config(ctx, false)
 	if err != nil || strings.Contains(string(shown), ";") {
 		t.Fatalf("got %q (%v), want no client addresses", shown, err)
@@ -130,7 +142,7 @@ func TestHiddenClientAddressesSurviveReconfig(t *testing.T) {
 	if _, _, err := foreign.Reconfig(ctx, client.Reconfig{Members: string(shown), Version: -1}); err != nil {
 		t.Fatal(err)
 	}
-	if stored, _, err := observer.Connect().Config(ctx, false); strings.Count(string(stored), ";") != len(e.Members) {
+	if stored, _, err := m.Connect().Config(ctx, false); strings.Count(string(stored), ";") != members {
 		t.Errorf("after sending back\n%s\nthe members are\n%s (%v)", shown, stored, err)
 	}
 }

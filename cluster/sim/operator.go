@@ -104,8 +104,7 @@ func (p *plan) drawOperations(r *rand.Rand) {
 	p.joins = r.IntN(2) == 0
 	p.reconfig, p.distrustEmpty = p.joins || r.IntN(2) == 0, p.joins || r.IntN(2) == 0
 	if p.joins {
-		// Without bootstrapExpect the first host bootstraps alone, and the others join it.
-		p.removeAfter, p.bootstrapExpect = pick(r, 0, time.Second), pick(r, p.voters, p.voters, 0)
+		p.removeAfter = pick(r, 0, time.Second)
 	}
 	names := []string{"a backup is restored", "the ensemble is partitioned", "a process is killed"}
 	for _, f := range operatorFaults {

@@ -47,6 +47,36 @@ func TestJoinedServerStartsAsMember(t *testing.T) {
 	}
 }
 
+func TestJoinHidesClientAddresses(t *testing.T) {
+	m, err := messages.ParseMembership("server.1=zk1:2888:3888;2181\nversion=100000004")
+	if err != nil {
+		t.Fatal(err)
+	}
+	joined := map[string]string{"/d/myid": "1\n", "/d/joined": JoinedText(m, false)}
+	const listed = "initLimit=5\nsyncLimit=2\nserver.1=a:1:2\nserver.2=b:1:2"
+	for name, c := range map[string]struct {
+		files  map[string]string
+		text   string
+		hidden bool
+		shared string // the value that members compare
+	}{
+		"joins":                {nil, "join=zk1", true, ""},
+		"has joined":           {joined, "", true, ""},
+		"joins, key is false":  {nil, "join=zk1\nhideClientAddresses=false", false, "false"},
+		"joined, key is false": {joined, "hideClientAddresses=false", false, "false"},
+		"listed":               {joined, listed, false, "false"},
+		"listed, key is true":  {joined, listed + "\nhideClientAddresses=true", true, "true"},
+	} {
+		got, err := loadJoining(c.files, nil, c.text)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if shared := got.SharedSettings()["hideClientAddresses"]; got.Client.HideAddresses != c.hidden || shared != c.shared {
+			t.Errorf("%s: hidden is %v, and the shared value is %q", name, got.Client.HideAddresses, shared)
+		}
+	}
+}
+
 func TestPodsRemoveUnreachableMembers(t *testing.T) {
 	for _, pod := range []bool{false, true} {
 		var env []string

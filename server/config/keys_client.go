@@ -31,7 +31,8 @@ var clientGroup = &keyGroup{
 				"expiry.").means("true"),
 		keyBool("hideClientAddresses", "false", func(c *Config) any { return &c.Client.HideAddresses },
 			"Omits the client addresses when ZooKeeper's clients read /zookeeper/config, as TLS does, so that Curator keeps its connection "+
-				"string. Set it on all members if clients connect through a load balancer or translated addresses.").ours(),
+				"string. Set it on all members if clients connect through a load balancer or translated addresses.").ours().
+			means("false, or true if `join` is used"),
 		keyBool("keeper.compatible", "false", func(c *Config) any { return &c.Client.KeeperCompatible },
 			"Serves ClickHouse Keeper's extensions of the protocol: its operations, feature flags, handshakes and four-letter words. The "+
 				"feature flags are advertised once every member has this setting. See `troupe help clickhouse`.").ours(),

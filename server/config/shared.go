@@ -54,6 +54,9 @@ func (c *Config) SharedSettings() map[string]string {
 			shared[key.name] = cmp.Or(hideUser(value), "unset")
 		}
 	}
+	if c.Joining() && c.Client.HideAddresses { // the default of a member that has joined, which may run among listed members
+		delete(shared, "hideClientAddresses")
+	}
 	// A relative directory is the same setting on all members, wherever their configuration files are. The service resolves it in
 	// its own directory.
 	dir := cmp.Or(c.writtenBackupDir, c.Backup.Dir)

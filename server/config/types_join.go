@@ -255,6 +255,10 @@ func (l *loader) applyJoin() {
 			*limit = map[string]int{"initLimit": UsualInitLimit, "syncLimit": UsualSyncLimit}[key]
 		}
 	}
+	// No operator has chosen the addresses of such members, which are often the names of containers that clients cannot reach.
+	if _, set := l.entries["hideClientAddresses"]; !set {
+		c.Client.HideAddresses = true
+	}
 	l.applyPod()
 }
 

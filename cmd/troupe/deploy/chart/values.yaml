@@ -195,8 +195,7 @@ service:
     tls: ""
   # Removes the plaintext client port from the Services, and closes it in the NetworkPolicy.
   disableBaseClientPort: false
-  # Keeps Curator from replacing its connection string with the pods' names, which clients outside the cluster cannot reach. If it is not
-  # set, it is true for the types LoadBalancer and NodePort. Set it to true for a proxy or gateway in front of a ClusterIP.
+  # By default, Curator keeps its connection string. With false, it switches to the pods' names, which resolve only in the cluster.
   # hideClientAddresses: true
   sessionAffinity: None
   sessionAffinityConfig: {}

@@ -162,9 +162,8 @@ leader.prefer={{ join "," . }}
 {{- if .Values.followerCommit }}
 followerCommit=true
 {{- end }}
-{{- $hides := .Values.service.hideClientAddresses }}
-{{- if ternary $hides (ne .Values.service.type "ClusterIP") (kindIs "bool" $hides) }}
-hideClientAddresses=true
+{{- if kindIs "bool" .Values.service.hideClientAddresses }}
+hideClientAddresses={{ .Values.service.hideClientAddresses }}
 {{- end }}
 {{- with .Values.dataLogDir }}
 dataLogDir={{ . }}

@@ -19,12 +19,9 @@
 - {values: {backup: {enabled: true, encryption: null}}, lacks: [TROUPE_BACKUP_KEY_FILE, backup-key]}
 
 # Clients outside the cluster
-- {values: {service: {type: ClusterIP}}, lacks: [hideClientAddresses]}
-- {values: {service: {type: NodePort}}, has: [hideClientAddresses=true]}
-- {values: {service: {type: LoadBalancer, hideClientAddresses: null}}, has: [hideClientAddresses=true]}
-- {values: {service: {type: LoadBalancer, hideClientAddresses: false}}, lacks: [hideClientAddresses]}
+- {values: {service: {type: LoadBalancer, hideClientAddresses: null}}, has: [--join=], lacks: [hideClientAddresses]}
+- {values: {service: {hideClientAddresses: false}}, has: [hideClientAddresses=false]}
 - {values: {service: {hideClientAddresses: true}}, has: [hideClientAddresses=true]}
-- {values: {service: {type: NodePort}, configuration: hideClientAddresses=false}, lacks: [hideClientAddresses=true]}
 
 # Settings
 - {values: {configuration: "admin.enableServer : false"}, refused: configuration sets admin.enableServer}
