@@ -8,9 +8,10 @@ import (
 
 // Affiliation is the record of a data directory's place in its ensemble. It is empty for a directory without data.
 type Affiliation struct {
-	Identity Identity
-	Kept     Memberships
-	Ordered  bool // a recovery order is stored
+	Identity   Identity
+	Kept       Memberships
+	Ordered    bool // a recovery order is stored
+	Standalone bool // the server has last run standalone
 }
 
 // ReadAffiliation reads the affiliation of a data directory without locking the directory or loading its data.
@@ -20,6 +21,9 @@ func ReadAffiliation(fsys disk.FS, dataDir string) (a Affiliation, err error) {
 		a.Identity, _, err = d.readIdentity()
 	}
 	a.Ordered = d.small.Has(RecoveryFile)
+	d.DatabaseID = uint64(a.Identity.Directory) ^ a.Identity.Renewal
+	origin, _, _ := d.readOrigin() // a damaged file shows no standalone run
+	a.Standalone = origin == standaloneOrigin
 	return a, err
 }
 

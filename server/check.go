@@ -92,6 +92,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 		k.add(c.Wrong("join", obstacle))
 	}
 	k.add(checkTakenOver(disk.OSFS{}, c))
+	k.add(checkStandalone(disk.OSFS{}, c))
 	k.security(&Server{o: o, config: c})
 	keys, err := o.backupKeys()
 	k.add(err)

@@ -10,13 +10,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // identifyStandalone gives a standalone server an ensemble id, which is recorded in its backups. The id is stored as unconfirmed, so
 // the server can still become a member of any ensemble. If the server becomes that ensemble's first leader, the ensemble adopts the id.
 func (s *Server) identifyStandalone() error {
-	if err := s.checkStandalone(); err != nil || s.asMember() {
+	if err := checkStandalone(s.o.FS, s.config); err != nil || s.asMember() {
 		return err
 	}
 	identity := s.store.Identity()
@@ -36,39 +37,27 @@ func (s *Server) identifyStandalone() error {
 	return err
 }
 
-// checkStandalone returns an error if a member would run standalone, and so accept writes next to its ensemble's leader. A server without
-// an id runs on a copy, or has been detached on purpose.
-func (s *Server) checkStandalone() error {
-	e := &s.config.Ensemble
-	identity := s.store.Identity()
-	if e.Distributed() || !e.HasID || !identity.Member {
+// checkStandalone returns an error if a member would start standalone, and so accept writes next to its ensemble's leader. A server without
+// an id runs on a copy, or is being detached on purpose.
+func checkStandalone(fsys disk.FS, c *config.Config) error {
+	if c.Ensemble.Distributed() || c.Pending() || !c.Ensemble.HasID {
 		return nil
 	}
-	voters := s.storedVoters()
-	if !slices.ContainsFunc(voters, func(id messages.ServerID) bool { return int(id) != e.MyID }) {
-		return nil
-	}
-	return fmt.Errorf("the configuration is that of a standalone server, but %s belongs to an ensemble with the voters %s: restore the "+
-		"server.N lines or, to shrink the ensemble to one server, add standaloneEnabled=false. To run standalone instead, stop all other "+
-		"members permanently, and remove this server's myid", s.config.Data.Dir, wording.IDs(voters))
-}
-
-// storedVoters returns the voters in the data directory. Without a file that has a version, it takes them from the history.
-func (s *Server) storedVoters() []messages.ServerID {
-	kept, _, _ := s.store.Membership()
-	if kept.Current.Version != 0 {
-		return kept.Current.Voters()
-	}
-	if len(s.store.Identity().Roster.Entries) == 1 {
-		return nil // it has never had a peer, and its history may still list ZooKeeper's servers
-	}
-	if nodes, err := s.store.ReadTree(); err == nil { // the role reports data that does not load
-		node, _ := nodes.LookupString(messages.ConfigPath)
-		if logged, err := messages.ParseMembership(string(node.Data())); err == nil && len(logged.Members) > 0 {
-			return logged.Voters()
+	stored, _ := persistence.ReadAffiliation(fsys, c.Data.Dir) // the start reports damaged files
+	others := stored.Kept.Current.Voters()
+	if stored.Kept.Current.Version == 0 { // up to release 0.7, the file may be missing or have any list
+		for _, e := range stored.Identity.Roster.Entries {
+			others = append(others, e.Server)
 		}
 	}
-	return kept.Current.Voters()
+	slices.Sort(others)
+	others = slices.DeleteFunc(slices.Compact(others), func(id messages.ServerID) bool { return int(id) == c.Ensemble.MyID })
+	if len(others) == 0 || !stored.Identity.Member || stored.Standalone {
+		return nil
+	}
+	return fmt.Errorf("the configuration is that of a standalone server, but %s belongs to an ensemble with %s: restore the server.N lines "+
+		"or, to shrink the ensemble to one server, add standaloneEnabled=false. To run standalone instead, stop all other members "+
+		"permanently, and remove this server's myid", c.Data.Dir, wording.Servers(others))
 }
 
 // discardStandalone empties the data directory of an ensemble member if a standalone server without any write has left it. The sessions

@@ -155,7 +155,12 @@ func TestEditedListTakesEffect(t *testing.T) {
 		return strings.Contains(first.HTTP(http.MethodGet, "/status", "").Body, "it waits for server 3 to run with the same list")
 	})
 	awaitVoters(2)
+	relist(e.Members[:2], first)
 	third.Start()
+	servertest.Eventually(t, "the status knows the list of a server that is no member", func() bool {
+		return strings.Contains(first.HTTP(http.MethodGet, "/status", "").Body, "it waits for server 1 to run with the same list")
+	})
+	relist(e.Members, first)
 	awaitVoters(3)
 	e.Members[1].Stop()
 	relist([]*servertest.Member{first, third}, first, third)

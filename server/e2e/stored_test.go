@@ -242,7 +242,6 @@ func (s storedData) checkOrigin() {
 	e.Members[2].AwaitLog("committed as a standalone server")
 	e.StopAll()
 	mustSucceed(s.t, os.Rename(s.path("ensemble/3/data"), s.path("former/data")))
-	mustSucceed(s.t, os.Remove(s.path("former/data/myid")))
 	s.expectNodes(s.serve("former", nil).Connect(storedSuperuser), "former/nodes.jsonl")
 }
 

@@ -232,8 +232,8 @@ func (h *Host) forwardEnter(ctx context.Context, r Request) (id messages.ServerI
 
 // closed returns the error for requests while reconfiguration is disabled.
 func (h *Host) closed() error {
-	return finalf("server %d has reconfigEnabled=false, so the membership cannot change: set reconfigEnabled=true on all members and "+
-		"restart them one at a time",
+	return finalf("server %d has reconfigEnabled=false, so commands cannot change the membership: edit the server.N lines, or set "+
+		"reconfigEnabled=true on all members and restart them one at a time",
 		h.Status().ID)
 }
 

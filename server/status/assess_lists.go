@@ -61,7 +61,7 @@ func (a *assessment) pendingLists() (all []*pendingList) {
 func (a *assessment) memberLists() {
 	for _, list := range a.pendingLists() {
 		step := a.awaitedBy(list)
-		if list.ignored {
+		if list.ignored && a.Leader != 0 {
 			step = "with reconfigEnabled, only commands change the members. If the listed voters are intended, run as a superuser: " +
 				a.commandsFor(list.Membership)
 		}

@@ -249,6 +249,7 @@ func (c *Collector) measured(f *Facts) {
 	for _, l := range connected {
 		if i := slices.IndexFunc(f.Learners, func(x Learner) bool { return x.ID == l.ID }); i >= 0 {
 			f.Learners[i].Silent, f.Learners[i].DiskFull, f.Learners[i].Address = l.Silent, l.DiskFull, l.Address
+			f.Learners[i].MemberList = l.MemberList
 		}
 	}
 }

@@ -3,6 +3,7 @@ package peer
 import (
 	"slices"
 
+	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -72,4 +73,15 @@ func (v *MembershipView) mayDial(id messages.ServerID) bool {
 func (v *MembershipView) listedRole() (role messages.MemberRole, requested bool) {
 	line, listed := v.list.Member(v.self)
 	return line.Role, listed && !v.listMovesOnly
+}
+
+// logOtherVoters explains why a server that starts does not use the voters in its list.
+func (ms *membership) logOtherVoters() {
+	config := &ms.m.config
+	if config.Joined || quorum.Same(config.Membership, ms.Current()) {
+		return
+	}
+	ms.m.log(Warn, "the server.N lines name other voters than the data directory, whose voters count; troupe status shows how to change "+
+		"them, and troupe recover continues without a majority that is permanently lost",
+		"listed", quorum.Describe(config.Membership), "stored", quorum.Describe(ms.Current()))
 }

@@ -49,7 +49,10 @@ func (s *starting) proceed() {
 	if s.following.giveUp() {
 		return
 	}
-	s.load(nil, s.look)
+	s.load(nil, func() {
+		s.members.logOtherVoters()
+		s.look()
+	})
 }
 
 // load reads the state on disk, unless the machine has it. The argument kept is the previous role's tree if that tree can be reused. It
