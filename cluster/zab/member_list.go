@@ -47,8 +47,12 @@ type memberLists struct {
 	dueAt   int64 // when to decide again; 0 if only a change of the learners can change the decision
 }
 
-// listRetryMs is the time after which a request is repeated, because prep may have been busy or a disk full.
-const listRetryMs = 1000
+const (
+	// listRetryMs is the time after which a request is repeated, because prep may have been busy or a disk full.
+	listRetryMs = 1000
+	// listAfterChangeMs lets prep apply a committed reconfiguration, before which it rejects the next one.
+	listAfterChangeMs = 20
+)
 
 // reported records a learner's list, which arrives before its promise.
 func (m *memberLists) reported(server messages.ServerID, list *messages.MemberList) {
@@ -60,7 +64,7 @@ func (m *memberLists) reported(server messages.ServerID, list *messages.MemberLi
 // changed must be called when a reconfiguration has taken effect.
 func (m *memberLists) changed() {
 	m.restate = false
-	m.dueAt = m.leader.ticked + listRetryMs
+	m.dueAt = m.leader.ticked + listAfterChangeMs
 }
 
 func (m *memberLists) tick(now int64) {

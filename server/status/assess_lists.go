@@ -12,19 +12,28 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
-// pendingList is a member list whose voters are not those of the ensemble.
+// pendingList is a member list that is not in effect.
 type pendingList struct {
 	messages.Membership
 	servers []messages.ServerID // that run with it
 	ignored bool                // they have reconfigEnabled
 }
 
-// otherVoters returns the lines of a list, or "" if it is empty or has the voters of a membership.
-func otherVoters(list, members messages.Membership) string {
-	if quorum.Same(list, members) {
+// differingList returns the lines of a list, or "" if it is empty or agrees with a membership.
+func differingList(list, members messages.Membership) string {
+	if quorum.Same(list, members) && !slices.ContainsFunc(list.Members, movedIn(members)) {
 		return ""
 	}
 	return list.Lines()
+}
+
+// movedIn returns a function that reports whether a line gives a member other addresses.
+func movedIn(members messages.Membership) func(messages.Member) bool {
+	return func(line messages.Member) bool {
+		stored, isMember := members.Member(line.ID)
+		wildcard := slices.ContainsFunc(slices.Concat(line.Addresses, stored.Addresses), messages.MemberAddress.Wildcard)
+		return isMember && !wildcard && !slices.Equal(line.Addresses, stored.Addresses)
+	}
 }
 
 // pendingLists groups the servers by their lists.
@@ -42,11 +51,14 @@ func (a *assessment) pendingLists() (all []*pendingList) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(lines)) {
 		list, err := messages.ParseMembership(lines[id])
-		if err != nil || otherVoters(list, a.members) == "" {
+		if err != nil || differingList(list, a.members) == "" {
 			continue
 		}
 		f := cmp.Or(a.answers[id].Facts, a.leader)
 		ignored := f != nil && !f.ReconfigDisabled
+		if !ignored && quorum.Same(list, a.members) {
+			continue // its addresses are in effect on that server
+		}
 		i := slices.IndexFunc(all, func(p *pendingList) bool { return p.ignored == ignored && quorum.Same(p.Membership, list) })
 		if i < 0 {
 			i = len(all)
@@ -62,11 +74,14 @@ func (a *assessment) memberLists() {
 	for _, list := range a.pendingLists() {
 		step := a.awaitedBy(list)
 		if list.ignored && a.Leader != 0 {
-			step = "with reconfigEnabled, only commands change the members. If the listed voters are intended, run as a superuser: " +
+			step = "with reconfigEnabled, only commands change the members. If the list is intended, run as a superuser: " +
 				a.commandsFor(list.Membership)
 		}
-		a.find(memberList, Note, 0, "the member list of %s names the voters %s, but the ensemble has %s; %s",
-			wording.Servers(list.servers), quorum.Describe(list.Membership), quorum.Describe(a.members), step)
+		difference := fmt.Sprintf("names the voters %s, but the ensemble has %s", quorum.Describe(list.Membership), quorum.Describe(a.members))
+		if quorum.Same(list.Membership, a.members) {
+			difference = "has other addresses than the ensemble"
+		}
+		a.find(memberList, Note, 0, "the member list of %s %s; %s", wording.Servers(list.servers), difference, step)
 	}
 }
 
@@ -102,7 +117,7 @@ func (a *assessment) awaitedByList(id messages.ServerID) bool {
 func (a *assessment) commandsFor(list messages.Membership) string {
 	var stopped, added, running []string
 	for _, m := range list.Members {
-		if slices.Contains(list.Voters(), m.ID) != a.rule.Votes(m.ID) {
+		if slices.Contains(list.Voters(), m.ID) != a.rule.Votes(m.ID) || movedIn(a.members)(m) {
 			added = append(added, fmt.Sprintf("troupe cli reconfig -add '%d=%s'", m.ID, m))
 		}
 	}

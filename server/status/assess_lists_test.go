@@ -8,7 +8,8 @@ import (
 )
 
 func TestMemberListNamesItsNextStep(t *testing.T) {
-	const one, fourth = "server.1=a:1:2\n", "server.4=d:1:2\n"
+	const fourth = "server.4=d:1:2\n"
+	one := strings.SplitAfter(three, "\n")[0]
 	type ids = []messages.ServerID
 	for name, c := range map[string]struct {
 		list     string
@@ -18,6 +19,9 @@ func TestMemberListNamesItsNextStep(t *testing.T) {
 	}{
 		"a new voter is missing": {list: three + fourth, on: ids{1, 2}, want: "it waits for servers 3, 4 to run with the same list"},
 		"only a minority has it": {list: one, on: ids{1}, want: "write it on servers 2, 3 too"},
+		"an address with reconfigEnabled": {
+			list: strings.Replace(three, "server.3=", "server.3=x", 1), on: ids{1, 2}, key: true, want: "troupe cli reconfig -add '3=x",
+		},
 		"reconfigEnabled": {
 			list: one + fourth, on: ids{1}, gone: ids{3}, key: true,
 			want: "troupe leave 3 && troupe cli reconfig -add '4=d:1:2:participant' && troupe leave 2",

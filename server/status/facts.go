@@ -82,7 +82,7 @@ type Facts struct {
 	ReconfigDisabled bool                    `json:"reconfig_disabled"` // it has reconfigEnabled=false, so it refuses membership changes
 
 	Founders   int    `json:"founders,omitempty"`    // how many servers it waits for to bootstrap an ensemble
-	MemberList string `json:"member_list,omitempty"` // its server.N lines, if they have other voters than its membership
+	MemberList string `json:"member_list,omitempty"` // its server.N lines, if they differ from its membership
 
 	LeaderPrefer []string `json:"leader_prefer,omitempty"` // the entries of its leader.prefer
 
@@ -181,7 +181,7 @@ type Learner struct {
 	DiskFull    bool              `json:"disk_full"`    // it logs no transactions because its disk is full
 	// Address is the host:port from which it is connected. It is empty if the leader runs an earlier release.
 	Address string `json:"address,omitempty"`
-	// MemberList has the lines that it requests, if they have other voters than the membership.
+	// MemberList has the lines that it requests, if they differ from the membership.
 	MemberList string `json:"member_list,omitempty"`
 	// RoundTripMs is the recent average time from the leader's heartbeat to the reply. It is absent until that has been measured.
 	RoundTripMs float64 `json:"round_trip_ms,omitempty"`

@@ -27,7 +27,7 @@ func CoreFacts(env *command.Environment) *Facts {
 	f.StateSeconds, f.Membership = (now-s.SinceUs)/1e6, s.Members.String()
 	f.ExpectedVoters, f.ReconfigDisabled = env.Config.Join.BootstrapExpect, !env.Config.Ensemble.ReconfigEnabled
 	f.Founders = s.Founders
-	f.MemberList = otherVoters(s.List, s.Members)
+	f.MemberList = differingList(s.List, s.Members)
 	f.AwaitsBootstrap = s.Founders > 1 || (f.ExpectedVoters > 0 && s.Ensemble == 0 && awaitsFirstLeader(s))
 	f.Abstains, f.Lagging = s.Candidacy != nil && s.Candidacy.Abstains, s.Lagging
 	f.Recoverable = f.Abstains && s.Candidacy.Last != 0 && (s.Candidacy.Doubt == nil || s.Candidacy.Doubt.Reason().HistoryLoads())
@@ -65,7 +65,7 @@ func CoreFacts(env *command.Environment) *Facts {
 		f.Learners = append(f.Learners, Learner{
 			ID: l.ID, Connected: true, Synced: l.Synced, Zxid: l.Acked.String(), LagZxids: missing(l.Acked, s.Committed),
 			Silent: now-l.HeardUs > silenceLimit(env).Microseconds(), DiskFull: l.DiskFull, Address: l.Address,
-			MemberList: otherVoters(l.List, s.Members),
+			MemberList: differingList(l.List, s.Members),
 		})
 	}
 	return f

@@ -52,7 +52,7 @@
         - code: few_voters
           text: the ensemble has fewer voters than expected
           next: troupe help membership
-    - meaning: "*Note.* Some `server.N` lines name other voters than the ensemble has."
+    - meaning: "*Note.* Some `server.N` lines are not in effect."
       fix: If they are intended, take the step that the message names.
       kinds:
         - code: member_list
