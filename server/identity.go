@@ -44,7 +44,7 @@ func checkStandalone(fsys disk.FS, c *config.Config) error {
 		return nil
 	}
 	stored, _ := persistence.ReadAffiliation(fsys, c.Data.Dir) // the start reports damaged files
-	others := stored.Kept.Current.Voters()
+	others := slices.Concat(stored.Kept.Current.Voters(), stored.Kept.Proposed.Voters()) // a proposal may have been committed
 	if stored.Kept.Current.Version == 0 { // up to release 0.7, the file may be missing or have any list
 		for _, e := range stored.Identity.Roster.Entries {
 			others = append(others, e.Server)

@@ -7,7 +7,7 @@ import "fmt"
 func FoundingAdvice(missing string, voters, expected int) string {
 	advice := fmt.Sprintf("start %s; if the ensemble has had data, also check that the data directories are mounted", missing)
 	if majority := voters/2 + 1; majority < expected {
-		advice += fmt.Sprintf("; only if it has never had any, bootstrapExpect=%d lets it start with a majority", majority)
+		advice += fmt.Sprintf("; only if no running server has lost its data, bootstrapExpect=%d lets a majority start", majority)
 	}
 	return advice
 }

@@ -178,6 +178,8 @@ type LeaderMembers struct {
 	Recovery *messages.RecoveryMark
 	Identity *LeaderIdentity     // nil: the leader maintains no roster and compares no digests
 	List     messages.Membership // that this server requests; see member_list.go
+	// ListIsMove is true if commands change the members, so that a list can only be a move of all of them.
+	ListIsMove bool
 }
 
 // NewLeader makes the core of a server that has been elected and whose own state is (current, last). accepted is the
@@ -195,7 +197,7 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}
 	}
 	l.roster.leader, l.digests.leader, l.features.leader = l, l, l
-	l.lists = memberLists{leader: l, own: m.List}
+	l.lists = memberLists{leader: l, own: m.List, moving: m.ListIsMove && len(m.List.Members) > 0}
 	l.preference = leaderPreference{leader: l, backoffs: &preferBackoffs{}}
 	l.offers = leaderOffers{leader: l, latest: map[messages.ServerID]messages.Zxid{}}
 	l.health = leaderHealth{leader: l, lagged: map[messages.ServerID]bool{}}

@@ -139,6 +139,8 @@ func (l *Leader) considerLeaving(was messages.Membership, now int64) {
 		l.leaving.reason = fmt.Sprintf("reconfiguration %v removes this server's vote", l.members.Version)
 	case !slices.Equal(before.Addresses, after.Addresses) && l.members.Version != was.Version:
 		l.leaving.reason = fmt.Sprintf("reconfiguration %v changes this server's address", l.members.Version)
+	case l.lists.moving && l.members.Version != was.Version:
+		l.leaving.reason = fmt.Sprintf("reconfiguration %v follows a move of all members", l.members.Version)
 	default:
 		return
 	}

@@ -31,8 +31,8 @@ import (
 // costing fault tolerance.
 //
 // With reconfigEnabled, commands change the members and a member sends no list, so the two never compete. The exception is a list that
-// moves every member, which requests only the addresses. A list that names no server with data founds another ensemble, and so can fewer
-// servers than listed if the operator sets bootstrapExpect or creates the file "initialize".
+// moves every member, which adds no member and changes no role. A list that names no voter with data founds another ensemble, and so can a
+// majority of the listed voters if the operator sets bootstrapExpect to that number or creates the file "initialize".
 //
 // TestMembershipSequences and TestListRollouts in cluster/sim check the rule.
 
@@ -40,6 +40,10 @@ import (
 type memberLists struct {
 	leader *Leader
 	own    messages.Membership // empty if this server requests nothing
+
+	// moving is true if the lists move all members although commands change them. The first reconfiguration then ends the term, because
+	// lists are sent once per term and would undo every later command.
+	moving bool
 
 	// restate is true if a member has run release 0.7 in this term, and the membership has not been committed since. Such members obey
 	// their own lists, so directories may lack a version, or have different voters under one version.
@@ -76,7 +80,7 @@ func (m *memberLists) tick(now int64) {
 // decide asks prep for the reconfiguration that the lists request, if there is one.
 func (m *memberLists) decide() {
 	l := m.leader
-	if !l.Active() {
+	if !l.Active() || l.leaving.reason != "" {
 		return
 	}
 	m.dueAt = l.ticked + listRetryMs

@@ -13,8 +13,8 @@ var joinGroup = &keyGroup{
 		keyCount("bootstrapExpect", "0", 0, func(c *Config) any { return &c.Join.BootstrapExpect },
 			"Number of voters in a new ensemble. It must have the same value on all of these servers. They wait, and bootstrap the ensemble only "+
 				"when that many servers are in contact and none has been a member. The key applies whether the ensemble is configured with `join` or "+
-				"with server.N lines. Automatic member removal never reduces the number of voters below this value. 0 means not "+
-				"set.").ours().upTo(messages.MaxServerID - 1),
+				"with server.N lines. Without it, or if it is less than a majority of the voters in those lines, all of them must be in contact. "+
+				"Automatic member removal never reduces the number of voters below this value. 0 means not set.").ours().upTo(messages.MaxServerID - 1),
 		keyText("join.address", "", func(c *Config) any { return &c.Join.Address },
 			"Address that a joining server advertises to the other members: host, host:quorumPort:electionPort or :quorumPort:electionPort. A "+
 				"member that starts with a new value moves to that address.").ours().means("<host name>:2888:3888"),

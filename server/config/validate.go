@@ -266,7 +266,9 @@ func (l *loader) fail(name, text string) {
 func (l *loader) validateClientPort() {
 	c := l.cfg
 	if c.Client.Port == noPort {
-		if _, ok := c.Ensemble.Self(); !ok && slices.ContainsFunc(c.Ensemble.Membership.Members, hasClientPort) {
+		_, listed := c.Ensemble.Self()
+		mayBeUnlisted := c.Ensemble.HasID && (c.Ensemble.ReconfigEnabled || l.hasData(c.Data.Dir))
+		if !listed && !mayBeUnlisted && slices.ContainsFunc(c.Ensemble.Membership.Members, hasClientPort) {
 			return // The port is in this server's line, and that this can't be found is said already.
 		}
 		if c.Client.SecurePort == noPort {

@@ -90,6 +90,10 @@ func (a *assessment) awaitedBy(list *pendingList) string {
 	if a.Leader == 0 {
 		return "only a leader can change that, so start a majority of the present voters, or run troupe recover if it is permanently lost"
 	}
+	if !slices.ContainsFunc(list.Voters(), func(id messages.ServerID) bool { _, isMember := a.members.Member(id); return isMember }) {
+		return "none of the listed voters is a member, so they could found a second ensemble: before you start them, add them with a list " +
+			"that keeps the present voters"
+	}
 	ready := func(id messages.ServerID) bool {
 		l, _ := a.learner(id)
 		return slices.Contains(list.servers, id) && (id == a.Leader || l.Synced)

@@ -19,6 +19,7 @@ func TestMemberListNamesItsNextStep(t *testing.T) {
 	}{
 		"a new voter is missing": {list: three + fourth, on: ids{1, 2}, want: "it waits for servers 3, 4 to run with the same list"},
 		"only a minority has it": {list: one, on: ids{1}, want: "write it on servers 2, 3 too"},
+		"no member remains":      {list: fourth, on: ids{1, 2, 3}, want: "they could found a second ensemble"},
 		"an address with reconfigEnabled": {
 			list: strings.Replace(three, "server.3=", "server.3=x", 1), on: ids{1, 2}, key: true, want: "troupe cli reconfig -add '3=x",
 		},

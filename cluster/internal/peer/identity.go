@@ -299,7 +299,7 @@ func (id *identity) bootstrapExpect() int {
 	tookOver := m.following.mark.State == persistence.FollowingOver && !id.empty
 	switch {
 	case id.Renewal != 0 && id.Member: // it has had a roster
-	case m.config.BootstrapExpect != 0:
+	case m.config.BootstrapExpect > len(current.Voters())/2: // a lower value is left over from a smaller ensemble
 		return min(m.config.BootstrapExpect, len(current.Members))
 	case id.Trusted, tookOver: // the file "initialize" exists, or ZooKeeper has stopped and clients are waiting
 		return 0

@@ -14,6 +14,7 @@ import (
 func (v *MembershipView) request(list messages.Membership, reconfigEnabled bool) {
 	v.list = messages.Membership{}
 	v.listMovesOnly = reconfigEnabled
+	v.movedFrom = v.kept.Current
 	v.moves.exclusive = movesAll(list, v.kept.Current, v.kept.Former)
 	if v.moves.exclusive || !reconfigEnabled {
 		v.list = list
@@ -34,13 +35,16 @@ func movesAll(list, current, former messages.Membership) bool {
 }
 
 // requested returns the list that this server sends to the leader. It has no members if there is none. A server that is not a member sends
-// its list even with reconfigEnabled, so that the leader can add it back at its present address after a recovery.
+// its list even with reconfigEnabled, so that the leader can add it back at its present address after a recovery. A move of all members
+// removes those that it leaves behind, because they may belong to the original of a copy.
 func (ms *membership) requested() messages.Membership {
 	switch {
 	case !ms.listMovesOnly:
 		return ms.list
 	case len(ms.list.Members) > 0:
-		return ms.Located()
+		moved := ms.Located()
+		moved.Members = slices.DeleteFunc(slices.Clone(moved.Members), func(m messages.Member) bool { return !ms.mayDial(m.ID) })
+		return moved
 	case !ms.IsMember():
 		return ms.m.config.Membership
 	}
@@ -50,10 +54,10 @@ func (ms *membership) requested() messages.Membership {
 // Located returns the current membership with the addresses in this server's list.
 func (v *MembershipView) Located() messages.Membership { return v.kept.Current.At(v.list) }
 
-// settleList ends a move of all members once the current membership has its addresses. The former addresses are forgotten, because the
+// settleList ends a move of all members once the current membership has none of the former addresses. Those are forgotten, because the
 // original of a copy may still run there.
 func (v *MembershipView) settleList() {
-	if !v.moves.exclusive || len(v.list.Members) == 0 || movesAll(v.list, v.kept.Current, messages.Membership{}) {
+	if !v.moves.exclusive || len(v.list.Members) == 0 || !movesAll(v.kept.Current, v.movedFrom, messages.Membership{}) {
 		return
 	}
 	v.kept.Former = messages.Membership{}

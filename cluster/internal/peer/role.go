@@ -87,7 +87,7 @@ func (r *role) lead(from origin) error {
 	}
 	members := zab.LeaderMembers{
 		Current: r.members.forLeader(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.status.Recovery, Identity: identity,
-		List: r.members.requested(),
+		List: r.members.requested(), ListIsMove: r.members.listMovesOnly,
 	}
 	r.emit(StartLeader{Generation: r.generation, InPlace: from.data == nil, Start: zab.LeaderStart{
 		Members: members, Accepted: accepted, Current: r.epochs.Current, Last: from.last, PassedOver: r.search.passedOver,
