@@ -86,10 +86,12 @@ type Schedule struct {
 	repairs   int64        // the store's number of repairs at the last check
 	repaired  bool         // a repair may have moved log files aside that were not archived
 
-	checks    *periodic.Task // runs Check
-	canceled  sync.Once
-	helpers   []*periodic.Task    // the other tasks
-	sightings map[string]sighting // of other members' temporary files at the last check, by path
+	rt         *engine.Runtime
+	checks     *periodic.Task // runs Check
+	canceled   sync.Once
+	cancelTook time.Duration
+	helpers    []*periodic.Task    // the other tasks
+	sightings  map[string]sighting // of other members' temporary files at the last check, by path
 
 	scheduledAt time.Time     // of the newest scheduled backup at the last listing; zero if there is none
 	replacedAt  time.Time     // when a backup last replaced a damaged file
@@ -159,6 +161,7 @@ func (s *Schedule) Start(rt *engine.Runtime) (finish func()) {
 	start := func(name string, interval time.Duration, run func(context.Context)) *periodic.Task {
 		return periodic.Start(rt, periodic.Options{Name: name, Interval: interval, Immediately: true, Run: run})
 	}
+	s.rt = rt
 	s.checks = start("backup-schedule", checkInterval, s.Check)
 	s.helpers = []*periodic.Task{
 		start("backup-space", spaceInterval, s.trimArchive),
@@ -166,7 +169,7 @@ func (s *Schedule) Start(rt *engine.Runtime) (finish func()) {
 		start("backup-role", roleInterval, func(context.Context) { s.recordRole() }),
 	}
 	s.o.Store.OnFullLog(s.trimForLog)
-	return func() { s.finish(rt) }
+	return s.finish
 }
 
 // Check performs any backup, archiving or cleanup that is due.

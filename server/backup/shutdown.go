@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,14 +11,19 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 )
 
 const (
-	// finishTimeout limits finish, so that a shutdown takes less than five seconds even if the storage hangs.
+	// finishTimeout limits Cancel and finish together, so that a shutdown takes less than five seconds even if the storage hangs.
 	finishTimeout = 4 * time.Second
+	// lastBackupTimeout is the part of finishTimeout that Cancel may use.
+	lastBackupTimeout = 3 * time.Second
 	// roleInterval is how often the server's role is recorded.
 	roleInterval = time.Second
 	// successorDelay is how long a former leader does not rely on its successor, which may use another directory or may be stopping too.
@@ -56,10 +62,13 @@ func (r *lastRole) state(nowUs int64) (committed messages.Zxid, led, serving boo
 	return max(r.committed, r.view.LastZxid()), nowUs < r.dutyEndUs, r.view != nil
 }
 
-// Cancel ends the work of a started schedule without waiting for it, because the storage may hang. A server calls it while it still has its
-// role.
+// Cancel ends the work of a started schedule. It waits only for the backup after a restore, because the storage may hang. A server calls
+// it while it still has its role.
 func (s *Schedule) Cancel() {
 	s.canceled.Do(func() {
+		began := time.Now()
+		s.saveAfterRestore()
+		s.cancelTook = time.Since(began)
 		s.o.Store.OnFullLog(nil)
 		s.checks.Cancel()
 		for _, task := range s.helpers {
@@ -69,17 +78,44 @@ func (s *Schedule) Cancel() {
 	})
 }
 
+// saveAfterRestore runs a last check if the data has been restored since the newest backup. The log cannot continue an older one, and only
+// a server that still leads can save another.
+func (s *Schedule) saveAfterRestore() {
+	view := s.service.o.View()
+	if view == nil || !s.o.Leads() {
+		return
+	}
+	var restored messages.Zxid
+	view.Tree.Read(func(t *tree.Tree) {
+		root, _ := t.LookupString(messages.RootPath)
+		restored = root.Mzxid()
+	})
+	if !persistence.IsRestore(restored) || slices.ContainsFunc(s.Listed(), func(b file.Info) bool { return b.Zxid >= restored }) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), lastBackupTimeout)
+	defer cancel()
+	if !s.checks.StopBy(ctx) {
+		return
+	}
+	s.checks = periodic.Start(s.rt, periodic.Options{
+		Name: "backup-schedule", Interval: checkInterval, Immediately: true,
+		Run: func(ctx context.Context) { s.Check(ctx); cancel() },
+	})
+	<-ctx.Done()
+}
+
 // finish stops the tasks and archives the rest of the log.
-func (s *Schedule) finish(rt *engine.Runtime) {
+func (s *Schedule) finish() {
 	s.Cancel()
-	ctx, cancel := context.WithTimeout(context.Background(), finishTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), finishTimeout-s.cancelTook)
 	defer cancel()
 	idle := s.checks.StopBy(ctx)
 	upto, led, serving := s.role.state(s.service.o.Clock.MonoUs())
 	if led || (!serving && upto != 0) { // a follower leaves the archive to its leader
 		err := context.DeadlineExceeded
 		if idle {
-			err = runOnce(ctx, rt, func(ctx context.Context) error { return s.archiveRest(ctx, upto) })
+			err = runOnce(ctx, s.rt, func(ctx context.Context) error { return s.archiveRest(ctx, upto) })
 		}
 		if err != nil && led {
 			s.o.Log.Warn().Err(err).Str("folder", s.o.Dir).Stringer("zxid", upto).

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"encoding/json"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -154,6 +155,50 @@ func TestChoiceOfUsers(t *testing.T) {
 		live.Ensure(messages.RootPath, policy.Private("ann"), 0)
 		if outdated := choice.outdated(tree.NewShared(live)); outdated != (c.origin == UsersKept) {
 			t.Errorf("%s: outdated is %v after a change to the ACL of /", name, outdated)
+		}
+	}
+}
+
+func TestRemovedUsersStayRemoved(t *testing.T) {
+	apply := func(table *users.Table, action, name, password string) *users.Table {
+		t.Helper()
+		change := users.Change{Action: action, Name: name, Role: users.Admin}
+		var err error
+		if change.Password, err = users.NewPassword(name, password); err == nil {
+			table, err = change.Apply(table)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return table
+	}
+	initial := apply(nil, "add", "admin", "leaked")
+	both := apply(initial, "add", "ann", "x")
+	removed := apply(both, "remove", "admin", "x")
+	added := apply(removed, "add", "admin", "new")
+	inUse := treeOf(t)
+	store(t, inUse, messages.UsersTablePath, *initial)
+	inUse.Ensure("/app", policy.Private("admin"), 0)
+	written := &messages.SetDataTxn{Path: messages.UsersTablePath, Data: slices.Clone(protection.StoredUsers(inUse)), Version: 2}
+	if err := inUse.Apply(&messages.TxnHeader{Zxid: 1}, written, &tree.Result{}); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		live        *tree.Tree
+		saved, want *users.Table
+	}{
+		"the first admin was removed":          {treeOf(t), removed, removed},
+		"the first admin was added again":      {treeOf(t), added, added},
+		"all others were removed after backup": {inUse, both, initial},
+	} {
+		backup := treeOf(t)
+		store(t, backup, messages.UsersTablePath, *c.saved)
+		s := &Service{o: Options{InitialUsers: initial}}
+		if _, err := s.chooseUsers(backup, tree.NewShared(c.live), nil, true); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := users.Parse(protection.StoredUsers(backup)); !reflect.DeepEqual(got.All(), c.want.All()) {
+			t.Errorf("%s: the users are %v", name, got.All())
 		}
 	}
 }

@@ -68,16 +68,23 @@ func (s *Service) chooseUsers(restored *tree.Tree, live *tree.Shared, keep *bool
 }
 
 // keepFirstUsers adds a new ensemble's first users to the saved users of a backup's tree, so that the operator's password still works. It
-// omits a password that the backup proves to have been replaced, because a leak may have been the reason.
+// omits a user or a password that the backup proves to be outdated, because a leak may have been the reason.
 func keepFirstUsers(restored *tree.Tree, saved, first *users.Table) (warnings []string, err error) {
 	if saved == nil { // the user store adds its last users to a tree that has none
 		return nil, nil
 	}
 	for _, u := range first.All() {
-		if later, ok := saved.Find(u.Name); ok && later.ID == u.ID && !slices.Equal(later.Password, u.Password) {
+		later, exists := saved.Find(u.Name)
+		switch {
+		case exists && later.ID == u.ID && !slices.Equal(later.Password, u.Password), exists && slices.Contains(saved.RemovedAdmins, u.ID):
 			warnings = append(warnings, "the first password of "+u.Name+" was replaced before the backup, so only the backup's password "+
 				"works after the restore")
-		} else {
+		case slices.Contains(saved.RemovedAdmins, u.ID):
+			warnings = append(warnings, u.Name+" was removed before the backup, so only the backup's admins can log in after the restore")
+		case !exists:
+			warnings = append(warnings, "the backup has no user "+u.Name+", who is kept with this ensemble's password")
+			saved = saved.With(u)
+		default:
 			saved = saved.With(u)
 		}
 	}
@@ -120,7 +127,8 @@ func hasClientData(t *tree.Tree) bool {
 	return false
 }
 
-// hasOnlyFirstUsers reports whether a tree has no stored users, only the initial ones, or one user that has never been changed.
+// hasOnlyFirstUsers reports whether a tree has no stored users, only the initial ones, or one user that has never been changed. An ensemble
+// whose users have changed and that has data is in use, even if all other users have been removed.
 func hasOnlyFirstUsers(t *tree.Tree, initial *users.Table) bool {
 	text := protection.StoredUsers(t)
 	if text == nil {
@@ -131,6 +139,9 @@ func hasOnlyFirstUsers(t *tree.Tree, initial *users.Table) bool {
 		return false
 	}
 	node, _ := t.LookupString(messages.UsersTablePath)
+	if node.Version() != 0 && hasClientData(t) {
+		return false
+	}
 	all := stored.All()
 	return len(all) == 0 || (len(all) == 1 && node.Version() == 0) || reflect.DeepEqual(all, initial.All())
 }

@@ -37,6 +37,9 @@ func (c *Change) Apply(t *Table) (next *Table, err error) {
 		return nil, fmt.Errorf("there is no stored user %s", c.Name)
 	case c.Action == "remove":
 		next = t.Without(c.Name)
+		if u.Role == Admin && len(next.RemovedAdmins) < maxRemovedAdmins {
+			next.RemovedAdmins = append(slices.Clone(next.RemovedAdmins), u.ID)
+		}
 	default:
 		next, err = c.update(t, u)
 	}
@@ -45,6 +48,9 @@ func (c *Change) Apply(t *Table) (next *Table, err error) {
 	}
 	return next, err
 }
+
+// maxRemovedAdmins bounds Table.RemovedAdmins. The earliest are kept, because the initial users are likely among them.
+const maxRemovedAdmins = 100
 
 func (c *Change) update(t *Table, u User) (*Table, error) {
 	switch {

@@ -105,6 +105,8 @@ type User struct {
 type Table struct {
 	Format int    `json:"format"`
 	Users  []User `json:"users"`
+	// RemovedAdmins has the ids of removed admins, so that a rebuild recognizes an outdated file of initial users.
+	RemovedAdmins []string `json:"removed_admins,omitempty"`
 }
 
 // Initial returns the contents of a file for the key users.initialFile that defines one user with the admin role.
@@ -184,5 +186,9 @@ func (t *Table) With(u User) *Table {
 
 // Without returns a copy of t that lacks the named user.
 func (t *Table) Without(name string) *Table {
-	return &Table{Format: format, Users: slices.DeleteFunc(slices.Clone(t.All()), func(u User) bool { return u.Name == name })}
+	next := &Table{Format: format, Users: slices.DeleteFunc(slices.Clone(t.All()), func(u User) bool { return u.Name == name })}
+	if t != nil {
+		next.RemovedAdmins = t.RemovedAdmins
+	}
+	return next
 }

@@ -33,7 +33,7 @@ func (r *restoreRun) checkOrigin(ctx context.Context) error {
 	}
 	if target.New == nil && r.flags.path == "" {
 		risks = append(risks, r.port.String()+" runs release 0.7 or earlier, which does not keep the quotas, the private subtrees or the ACL "+
-			"of /: use an upgraded member")
+			"of /, and needs --keep-users=false for a rebuild: use an upgraded member")
 		r.flags.keepUsers = cmp.Or(r.flags.keepUsers, new(true)) // its default would revive old passwords
 	}
 	return r.requireForce(risks)

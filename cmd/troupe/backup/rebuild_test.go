@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -57,6 +58,22 @@ func TestRebuildFromTheStatus(t *testing.T) {
 	}
 	if status := empty.HTTP("GET", "/status", "").Body; strings.Contains(status, "backup_not_restored") {
 		t.Errorf("after the restore: %s", status)
+	}
+}
+
+// The log cannot continue a backup from before the restore, so the shutdown saves another.
+func TestShutdownAfterARestore(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(t.TempDir(), "b")
+	m := servertest.Start(t, servertest.Options{OnDisk: true, Keys: servertest.Keys("backup.dir=" + dir)}).Members[0]
+	succeed(t, "save", file, "--admin", m.AdminAddress())
+	succeed(t, "restore", file, "--yes", "--admin", m.AdminAddress())
+	must[string](t)(m.Connect().Create(t.Context(), "/after", nil, client.Persistent))
+	m.Stop()
+	state := must[*archive.State](t)(archive.TreeAt(t.Context(), archive.Place{FS: disk.OSFS{}, Backups: dir}, archive.Latest(), nil))
+	if _, ok := state.Tree.LookupString("/after"); !ok {
+		t.Errorf("the archive ends at %v, before the last write", state.Tree.LastZxid())
 	}
 }
 
