@@ -27,6 +27,7 @@ var flagGroups = []cmddoc.FlagGroup{
 	{Title: "Port", Command: "init", Flags: "*-port"},
 	{Title: "Security", Command: "init", Flags: "*-clients cert-logins require-client-certs open-root days"},
 	{Title: "Backup", Command: "init", Flags: "*backup*"},
+	{Title: "Migration", Command: "init", Flags: "follow-zookeeper finish-migration"},
 
 	{Title: "Source", Command: "* dump", Flags: "config data-*"},
 	{Title: "Filter", Command: "* dump", Flags: "path session op from to tail"},
