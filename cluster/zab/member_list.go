@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/stage"
-	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -89,7 +88,7 @@ func (m *memberLists) decide() {
 	}
 	lists, complete := m.inSync()
 	next, agreed := requested(l.members, lists)
-	earlier := roster.Features(l.features.current).Lack(l.members, messages.FeatureMemberLists)
+	earlier := l.features.current.Lack(l.members, messages.FeatureMemberLists)
 	m.restate = m.restate || (earlier && len(m.own.Members) > 0)
 	switch {
 	case agreed && next.Lines() != l.members.Lines():
