@@ -151,7 +151,11 @@ func (e *establishment) complete(now int64) {
 func (e *establishment) tick(now int64) {
 	l := e.leader
 	if e.step == awaitingEpochs {
-		if now-l.began > l.limits.EpochWait {
+		switch {
+		case now-l.began <= l.limits.EpochWait:
+		case l.quorum(anyLearner):
+			l.end("too few servers to bootstrap the ensemble connected within %d ms", now-l.began)
+		default:
 			l.end("no quorum of followers connected within %d ms", now-l.began)
 		}
 		return
