@@ -158,9 +158,12 @@ func (s *Schedule) archiveRest(ctx context.Context, upto messages.Zxid) error {
 	}
 	now := s.o.Now()
 	s.readShortened(upto)
+	hasBackup := len(scheduled(h.Backups, now)) > 0
 	switch {
-	case len(scheduled(h.Backups, now)) == 0:
-		return errors.New("the directory has no scheduled backup that the log could continue")
+	case !hasBackup && s.scheduledAt.IsZero():
+		return nil // there is no archive to complete, as on a server with its own directory that has led only during a restart
+	case !hasBackup:
+		return errors.New("the directory no longer has a scheduled backup that the log could continue")
 	case h.Detached() || s.isCut(h):
 		return errors.New("the archive has a gap that only a new backup can bridge")
 	}
