@@ -129,9 +129,9 @@ func (a *assessment) commandsFor(list messages.Membership) string {
 		switch _, listed := list.Member(id); {
 		case listed:
 		case a.responds(id):
-			running = append(running, fmt.Sprint("troupe leave ", id))
+			running = append(running, fmt.Sprintf("troupe leave %d", id))
 		default:
-			stopped = append(stopped, fmt.Sprint("troupe leave ", id))
+			stopped = append(stopped, fmt.Sprintf("troupe leave %d", id))
 		}
 	}
 	commands := slices.Concat(stopped, added, running)

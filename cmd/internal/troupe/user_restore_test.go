@@ -33,7 +33,7 @@ func TestEveryRestoreKeepsUsersAndProtections(t *testing.T) {
 		a.succeeds(command, "")
 	}
 	want, _ := a.run("user list")
-	for _, source := range []string{file + " --path /", "--at " + zxid, file} { // a full restore may purge the snapshot that --at needs
+	for _, source := range []string{file + " --path / --force", "--at " + zxid, file} { // a full restore may purge what --at needs
 		a.succeeds("cli set /red/key damaged", "")
 		a.succeeds("backup restore --yes "+source, "")
 		a.succeeds("user list", want)

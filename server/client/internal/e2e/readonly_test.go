@@ -19,6 +19,7 @@ var readOnlyZooKeeper = flag.Bool("readonly-zookeeper", false, "run the test of 
 func TestReadOnlyClientFindsTheQuorum(t *testing.T) {
 	t.Parallel()
 	o := servertest.Options{Voters: 3, Keys: servertest.Keys("readonlymode.enabled=true", "4lw.commands.whitelist=srvr")}
+	o.Keys["bootstrapExpect"] = "2" // the third voter never starts
 	if *readOnlyZooKeeper {
 		o.Program, o.Keys["localSessionsEnabled"] = servertest.ZooKeeper(t, "-Dreadonlymode.enabled=true"), "true"
 	}
