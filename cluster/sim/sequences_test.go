@@ -160,6 +160,8 @@ func TestMembershipRegressions(t *testing.T) {
 		"5/recover/move-singly/recover/restart-together",
 		"3+reconfig/recover/move-together/more-together/restart-together",
 		"1+reconfig+generated/add/more-together/more-singly/toggle-together",
+		"5+reconfig+generated/move-singly/fewer-singly/old-file-singly/fewer-together",
+		"5+reconfig+generated/move-singly/fewer-singly/fewer-singly/old-file-singly",
 	} {
 		travelAll(t, []route{parseRoute(t, name)}, nil)
 	}

@@ -15,7 +15,8 @@ func (v *MembershipView) request(list messages.Membership, reconfigEnabled bool)
 	v.list = messages.Membership{}
 	v.listMovesOnly = reconfigEnabled
 	v.movedFrom = v.kept.Current
-	v.moves.exclusive = movesAll(list, v.kept.Current, v.kept.Former)
+	_, listed := list.Member(v.self) // otherwise this server stays at its stored address, where the other omitted members expect it
+	v.moves.exclusive = listed && movesAll(list, v.kept.Current, v.kept.Former)
 	if v.moves.exclusive || !reconfigEnabled {
 		v.list = list
 	}
