@@ -102,7 +102,7 @@ func TestBucketRebuildsALostEnsemble(t *testing.T) {
 	parts := u.store.laterParts.Load()
 	u.must("backup", "save", bucketURL+"/manual.backup")
 	u.must("backup", "inspect", bucketURL+"/manual.backup")
-	u.must("backup", "restore", path.Base(first), "--yes")
+	u.must("backup", "restore", path.Base(first), "--yes", "--force") // the backup is the lost ensemble's
 	if _, err := u.e.Connect().Exists(t.Context(), "/kept"); !errors.Is(err, messages.ErrNoNode) {
 		t.Errorf("after the restore of the first backup, the result for a later node is %v", err)
 	}
