@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -51,6 +53,51 @@ func TestCommandAfterMove(t *testing.T) {
 				q.reconfigure(voters)
 			})
 		})
+	}
+}
+
+// A member that is down during a move of all members does not delay it, so no list is left to compete with commands.
+func TestCommandWhileAMovedMemberIsDown(t *testing.T) {
+	expectIntended(t, origin{size: 3, reconfig: true}, func(q *sequence) {
+		late := q.switchOffFrom(2)
+		for _, s := range q.machines {
+			s.portOffset = 1
+		}
+		q.restart(q.servers, true, func(s *server) { q.write(s, q.list(3)) })
+		q.settleAndWrite()
+		q.reconfigure(4)
+		q.write(late[0], q.list(3))
+		late[0].off = false
+		q.servers = append(slices.Clone(q.servers), late...)
+		q.launch(late)
+		q.settleAndWrite()
+	})
+}
+
+// An empty server whose list moves all members may belong to a copy, so it does not dial the addresses that it learns from the others.
+func TestEmptyServerInACopyDialsNoOriginal(t *testing.T) {
+	for _, reconfig := range []bool{false, true} {
+		for _, copied := range []int{1, 2} {
+			t.Run(fmt.Sprint(copied, " copied, reconfigEnabled=", reconfig), func(t *testing.T) {
+				var log bytes.Buffer
+				q := newSequence(origin{size: 3, reconfig: reconfig}, &log)
+				q.switchOffFrom(copied)
+				for _, s := range q.machines {
+					s.portOffset = 1
+				}
+				list := q.list(copied).With(q.machines[3].ownLine())
+				q.restart(q.servers, true, func(s *server) { q.write(s, list) })
+				log.Reset()
+				empty := q.machines[3:4]
+				q.switchOnEmpty(empty, list)
+				q.pass(10 * time.Second)
+				q.restart(empty, true, func(*server) {})
+				q.pass(10 * time.Second)
+				if q.failed() || strings.Contains(log.String(), "connect to s3:") {
+					t.Errorf("a server has dialed server 3; %s: %s\n%s", q.property, q.reason, lastLines(log.String(), 20))
+				}
+			})
+		}
 	}
 }
 

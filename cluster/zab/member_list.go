@@ -30,8 +30,10 @@ import (
 // costing fault tolerance.
 //
 // With reconfigEnabled, commands change the members and a member sends no list, so the two never compete. The exception is a list that
-// moves every member, which adds no member and changes no role. A list that names no voter with data founds another ensemble, and so can a
-// majority of the listed voters if the operator sets bootstrapExpect to that number or creates the file "initialize".
+// moves every member, which adds no member and changes no role. It waits for no absent voter, so it is in effect before any command.
+//
+// A list that names no voter with data founds another ensemble, and so can a majority of the listed voters if the operator sets
+// bootstrapExpect to that number or creates the file "initialize".
 //
 // TestMembershipSequences and TestListRollouts in cluster/sim check the rule.
 
@@ -87,7 +89,7 @@ func (m *memberLists) decide() {
 		return
 	}
 	lists, complete := m.inSync()
-	next, agreed := requested(l.members, lists)
+	next, agreed := requested(l.members, lists, m.moving)
 	earlier := l.features.current.Lack(l.members, messages.FeatureMemberLists)
 	m.restate = m.restate || (earlier && len(m.own.Members) > 0)
 	switch {
@@ -132,8 +134,10 @@ func (m *memberLists) outsiders() (lines []messages.Member) {
 // located returns the membership with the addresses in this server's list.
 func (m *memberLists) located() messages.Membership { return m.leader.members.At(m.own) }
 
-// requested returns the membership that the lists of the servers in sync request, and reports whether they agree on one.
-func requested(current messages.Membership, lists map[messages.ServerID]messages.Membership) (next messages.Membership, agreed bool) {
+// requested returns the membership that the lists of the servers in sync request, and reports whether they agree on one. A move of all
+// members needs only a quorum of the stored voters.
+func requested(current messages.Membership, lists map[messages.ServerID]messages.Membership, moving bool,
+) (next messages.Membership, agreed bool) {
 	rule, err := quorum.RuleOf(current)
 	if err != nil {
 		return next, false
@@ -142,7 +146,11 @@ func requested(current messages.Membership, lists map[messages.ServerID]messages
 		list := lists[id]
 		agrees := func(other messages.ServerID) bool { return quorum.Same(lists[other], list) }
 		differs := func(other messages.ServerID) bool { return !agrees(other) }
-		if voters := list.Voters(); len(voters) > 0 && !slices.ContainsFunc(voters, differs) && rule.Quorum(agrees) {
+		voters := list.Voters()
+		if moving {
+			voters = slices.DeleteFunc(voters, differs)
+		}
+		if len(voters) > 0 && !slices.ContainsFunc(voters, differs) && rule.Quorum(agrees) {
 			return mergeLists(current, voters, lists), true
 		}
 	}

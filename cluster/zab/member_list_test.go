@@ -53,13 +53,24 @@ func TestRequestedMembership(t *testing.T) {
 		"all lack an observer":          {"1 2 3o", "1 2|1 2", "1 2"},
 		"roles are swapped":             {"1 2 3o", "1 2o 3|1 2o 3|1 2o 3", "1 2o 3"},
 	} {
-		lists := map[messages.ServerID]messages.Membership{}
-		for i, text := range strings.Split(c.lists, "|") {
-			lists[messages.ServerID(i+1)] = shortList(t, text)
-		}
-		got, agreed := requested(shortList(t, c.current), lists)
-		if want := shortList(t, c.want); agreed != (c.want != "") || got.Lines() != want.Lines() {
-			t.Errorf("%s: got %q, want %q", name, got.Lines(), want.Lines())
-		}
+		t.Run(name, func(t *testing.T) { expectRequested(t, c.current, c.lists, false, c.want) })
+	}
+}
+
+func TestMoveNeedsOnlyAQuorum(t *testing.T) {
+	expectRequested(t, "1 2 3", "1@x 2@y 3@z|1@x 2@y 3@z|", true, "1@x 2@y 3@z")
+	expectRequested(t, "1 2 3", "1@0.0.0.0 2@y 3@z|1@x 2@0.0.0.0 3@z|", true, "1@x 2@y 3@z")
+	expectRequested(t, "1 2 3", "1@x 2@y 3@z||", true, "")
+}
+
+func expectRequested(t *testing.T, current, sent string, moving bool, want string) {
+	t.Helper()
+	lists := map[messages.ServerID]messages.Membership{}
+	for i, text := range strings.Split(sent, "|") {
+		lists[messages.ServerID(i+1)] = shortList(t, text)
+	}
+	got, agreed := requested(shortList(t, current), lists, moving)
+	if lines := shortList(t, want).Lines(); agreed != (want != "") || got.Lines() != lines {
+		t.Errorf("the lists %q request %q, want %q", sent, got.Lines(), lines)
 	}
 }

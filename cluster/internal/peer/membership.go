@@ -160,6 +160,7 @@ func (ms *membership) saveProposed(e *zab.SaveMembers) {
 // committed, so it is forgotten. It may wait.
 func (ms *membership) adopt(e *zab.AdoptMembers) {
 	changed := ms.Commit(e.Current)
+	ms.compareList()
 	if e.Proposed.Version > ms.Current().Version {
 		ms.Propose(e.Proposed)
 	} else {
@@ -190,6 +191,7 @@ func (ms *membership) apply(members messages.Membership) bool {
 	if members.Version == 0 || !ms.Commit(members) {
 		return false
 	}
+	ms.compareList()
 	m.log(Info, "ensemble membership changed", "members", ms.Current().String())
 	m.then(ms.tryStore, m.identity.noteIndispensable, func() { ms.announce() }, ms.activate, m.attendance.changed)
 	return true

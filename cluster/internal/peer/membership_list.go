@@ -14,11 +14,24 @@ import (
 func (v *MembershipView) request(list messages.Membership, reconfigEnabled bool) {
 	v.list = messages.Membership{}
 	v.listMovesOnly = reconfigEnabled
-	v.movedFrom = v.kept.Current
 	_, listed := list.Member(v.self) // otherwise this server stays at its stored address, where the other omitted members expect it
 	v.moves.exclusive = listed && movesAll(list, v.kept.Current, v.kept.Former)
 	if v.moves.exclusive || !reconfigEnabled {
 		v.list = list
+	}
+}
+
+// compareList repeats request for an empty server that has adopted a membership. It may belong to a copy just like the other servers.
+func (ms *membership) compareList() {
+	config := &ms.m.config
+	if ms.bound || config.Joined {
+		return
+	}
+	former := ms.kept.Former
+	ms.kept.Former = messages.Membership{} // it has the addresses in the list, which is not an old one
+	ms.request(config.Membership, config.Reconfig)
+	if !ms.moves.exclusive {
+		ms.kept.Former = former
 	}
 }
 
@@ -55,10 +68,10 @@ func (ms *membership) requested() messages.Membership {
 // Located returns the current membership with the addresses in this server's list.
 func (v *MembershipView) Located() messages.Membership { return v.kept.Current.At(v.list) }
 
-// settleList ends a move of all members once the current membership has none of the former addresses. Those are forgotten, because the
+// settleList ends a move of all members once the current membership has its addresses. The former addresses are forgotten, because the
 // original of a copy may still run there.
 func (v *MembershipView) settleList() {
-	if !v.moves.exclusive || len(v.list.Members) == 0 || !movesAll(v.kept.Current, v.movedFrom, messages.Membership{}) {
+	if !v.moves.exclusive || len(v.list.Members) == 0 || movesAll(v.list, v.kept.Current, messages.Membership{}) {
 		return
 	}
 	v.kept.Former = messages.Membership{}

@@ -84,6 +84,7 @@ func (ms *membership) adoptUnversioned(server messages.ServerID, text string) {
 	theirs, err := parseMembers(text)
 	if err == nil && len(theirs.Members) > 0 && theirs.Version == 0 && !quorum.Same(theirs, ms.Current()) {
 		ms.Replace(theirs)
+		ms.compareList()
 		ms.announce()
 		ms.m.status.show()
 	}

@@ -34,7 +34,6 @@ type MembershipView struct {
 
 	list          messages.Membership // this server's list if it requests anything; see membership_list.go
 	listMovesOnly bool                // only the addresses in list count
-	movedFrom     messages.Membership // the current membership when the list was read
 }
 
 // Current returns the newest membership that is known to be committed.
