@@ -70,6 +70,9 @@ func (q *sequence) followAllAdvice() {
 			break
 		}
 		advice = statusText(q.machines[0])
+		if strings.Contains(advice, "request the status from server") {
+			advice = statusText(q.leader())
+		}
 		if !q.follow(advice) {
 			break
 		}

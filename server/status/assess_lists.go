@@ -74,8 +74,7 @@ func (a *assessment) memberLists() {
 	for _, list := range a.pendingLists() {
 		step := a.awaitedBy(list)
 		if list.ignored && a.Leader != 0 {
-			step = "with reconfigEnabled, only commands change the members. If the list is intended, run as a superuser: " +
-				a.commandsFor(list.Membership)
+			step = "with reconfigEnabled, only commands change the members. If the list is intended, " + a.commandAdvice(list.Membership)
 		}
 		difference := fmt.Sprintf("names the voters %s, but the ensemble has %s", quorum.Describe(list.Membership), quorum.Describe(a.members))
 		if quorum.Same(list.Membership, a.members) {
@@ -116,10 +115,19 @@ func (a *assessment) awaitedByList(id messages.ServerID) bool {
 	})
 }
 
+// commandAdvice names the commands for a list. They are sent to the server that was asked, which must therefore be a member that serves.
+func (a *assessment) commandAdvice(list messages.Membership) string {
+	_, isMember := a.members.Member(a.Asked)
+	if l, _ := a.learner(a.Asked); a.Asked != a.Leader && (!isMember || !l.Synced) {
+		return fmt.Sprintf("request the status from server %d, which prints the commands", a.Leader)
+	}
+	return "run as a superuser: " + a.commandsFor(list)
+}
+
 // commandsFor returns the commands that lead from the current voters to the listed ones. They remove stopped voters first, because each
-// change needs a quorum of the new voters.
+// change needs a quorum of the new voters, and the server that receives them last.
 func (a *assessment) commandsFor(list messages.Membership) string {
-	var stopped, added, running []string
+	var stopped, added, running, own []string
 	for _, m := range list.Members {
 		if slices.Contains(list.Voters(), m.ID) != a.rule.Votes(m.ID) || movedIn(a.members)(m) {
 			added = append(added, fmt.Sprintf("troupe cli reconfig -add '%d=%s'", m.ID, m))
@@ -128,13 +136,15 @@ func (a *assessment) commandsFor(list messages.Membership) string {
 	for _, id := range a.rule.Voters() {
 		switch _, listed := list.Member(id); {
 		case listed:
+		case id == a.Asked:
+			own = append(own, fmt.Sprintf("troupe leave %d", id))
 		case a.responds(id):
 			running = append(running, fmt.Sprintf("troupe leave %d", id))
 		default:
 			stopped = append(stopped, fmt.Sprintf("troupe leave %d", id))
 		}
 	}
-	commands := slices.Concat(stopped, added, running)
+	commands := slices.Concat(stopped, added, running, own)
 	if len(commands) == 0 {
 		return "troupe cli reconfig -file with the new groups and weights"
 	}

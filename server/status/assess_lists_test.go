@@ -23,6 +23,10 @@ func TestMemberListNamesItsNextStep(t *testing.T) {
 		"an address with reconfigEnabled": {
 			list: strings.Replace(three, "server.3=", "server.3=x", 1), on: ids{1, 2}, key: true, want: "troupe cli reconfig -add '3=x",
 		},
+		"the queried server leaves last": {list: one, on: ids{1}, key: true, want: "troupe leave 3 && troupe leave 2"},
+		"the queried server does not serve": {
+			list: one, on: ids{1}, gone: ids{2}, key: true, want: "request the status from server 1, which prints the commands",
+		},
 		"reconfigEnabled": {
 			list: one + fourth, on: ids{1}, gone: ids{3}, key: true,
 			want: "troupe leave 3 && troupe cli reconfig -add '4=d:1:2:participant' && troupe leave 2",
