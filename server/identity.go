@@ -44,8 +44,9 @@ func checkStandalone(fsys disk.FS, c *config.Config) error {
 		return nil
 	}
 	stored, _ := persistence.ReadAffiliation(fsys, c.Data.Dir) // the start reports damaged files
-	others := slices.Concat(stored.Kept.Current.Voters(), stored.Kept.Proposed.Voters()) // a proposal may have been committed
-	if stored.Kept.Current.Version == 0 { // up to release 0.7, the file may be missing or have any list
+	// A proposal may have been committed. Up to release 0.7, the file may be missing or have any list.
+	others := slices.Concat(stored.Kept.Current.Voters(), stored.Kept.Proposed.Voters())
+	if stored.Kept.Current.Version == 0 {
 		for _, e := range stored.Identity.Roster.Entries {
 			others = append(others, e.Server)
 		}
