@@ -92,6 +92,9 @@ func (o *operator) status(servers ...*servertest.Member) string {
 // suggestion matches the headline of troupe status and the command below it.
 var suggestion = regexp.MustCompile(`^(.*)\n  next: (.*)\n`)
 
+// recoveryInNote matches the command in the note about a member list. The headline suggests a recovery only after a minute.
+var recoveryInNote = regexp.MustCompile(`the member list .* or run (troupe recover .*) if it is permanently lost`)
+
 // awaitServingOr waits until all members serve, and returns "", or until the headline of Troupe's status matches the cause, and
 // returns the suggested command.
 func (o *operator) awaitServingOr(cause *regexp.Regexp) (command string) {
@@ -138,7 +141,11 @@ func (o *operator) resolve(d *difference) {
 	o.t.Helper()
 	var command string
 	o.await("the status stops advising to wait", func() error { // it does so until the members have exchanged votes
-		if command = o.awaitServingOr(d.cause); d.resets == 0 && strings.HasPrefix(command, "troupe status --watch") {
+		command = o.awaitServingOr(d.cause)
+		if note := recoveryInNote.FindStringSubmatch(o.status(o.members()...)); d == onlySurvivors && note != nil {
+			command = note[1]
+		}
+		if d.resets == 0 && strings.HasPrefix(command, "troupe status --watch") {
 			return fmt.Errorf("it suggests %q", command)
 		}
 		return nil
