@@ -161,7 +161,7 @@ func TestMembershipRegressions(t *testing.T) {
 		"3+reconfig/recover/move-together/more-together/restart-together",
 		"1+reconfig+generated/add/more-together/more-singly/toggle-together",
 		"5+reconfig+generated/move-singly/fewer-singly/old-file-singly/fewer-together",
-		"5+reconfig+generated/move-singly/fewer-singly/fewer-singly/old-file-singly",
+		"5+reconfig+generated/move-singly/fewer-stopped-first/fewer-singly/old-file-singly",
 	} {
 		travelAll(t, []route{parseRoute(t, name)}, nil)
 	}

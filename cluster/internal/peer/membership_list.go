@@ -14,10 +14,15 @@ import (
 func (v *MembershipView) request(list messages.Membership, reconfigEnabled bool) {
 	v.list = messages.Membership{}
 	v.listMovesOnly = reconfigEnabled
-	_, listed := list.Member(v.self) // otherwise this server stays at its stored address, where the other omitted members expect it
-	v.moves.exclusive = listed && movesAll(list, v.kept.Current, v.kept.Former)
-	if v.moves.exclusive || !reconfigEnabled {
+	v.movedAway = messages.Membership{}
+	moved := movesAll(list, v.kept.Current, v.kept.Former)
+	_, listed := list.Member(v.self)
+	v.moves.exclusive = moved && listed
+	switch {
+	case v.moves.exclusive, !reconfigEnabled:
 		v.list = list
+	case moved: // this server stays at its stored address, where the other omitted members expect it
+		v.movedAway = list
 	}
 }
 

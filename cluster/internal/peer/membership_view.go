@@ -34,6 +34,7 @@ type MembershipView struct {
 
 	list          messages.Membership // this server's list if it requests anything; see membership_list.go
 	listMovesOnly bool                // only the addresses in list count
+	movedAway     messages.Membership // a list that moves its members, but omits this server
 }
 
 // Current returns the newest membership that is known to be committed.
@@ -164,7 +165,7 @@ func (v *MembershipView) Entries(id messages.ServerID) (lines []messages.Member)
 }
 
 // Former returns the other addresses at which a server may be found: the stored ones if this server's list overrides them, because that
-// list may be an old one, and then the previous ones.
+// list may be an old one, those of a move without this server, and then the previous ones.
 func (v *MembershipView) Former(id messages.ServerID) (all []messages.MemberAddress) {
 	if v.moves.exclusive {
 		return nil
@@ -175,8 +176,9 @@ func (v *MembershipView) Former(id messages.ServerID) (all []messages.MemberAddr
 			return slices.Contains(listed.Addresses, at)
 		})
 	}
+	away, _ := v.movedAway.Member(id)
 	former, _ := v.kept.Former.Member(id)
-	return slices.DeleteFunc(append(all, former.Addresses...), messages.MemberAddress.Wildcard)
+	return slices.DeleteFunc(slices.Concat(all, away.Addresses, former.Addresses), messages.MemberAddress.Wildcard)
 }
 
 // maxFormerAddresses limits the addresses that are remembered for a server. A server that is moved more often while it is down must be
