@@ -136,8 +136,9 @@ func TestEditedListTakesEffect(t *testing.T) {
 	third := e.Members[2]
 	awaitVoters := func(n int) {
 		t.Helper()
+		// A server that is still loading its files reports the listed voters, but none in sync.
 		servertest.Eventually(t, "the list takes effect", func() bool {
-			return strings.Contains(first.HTTP(http.MethodGet, "/status", "").Body, fmt.Sprintf(`"voters":%d,`, n))
+			return strings.Contains(first.HTTP(http.MethodGet, "/status", "").Body, fmt.Sprintf(`"voters":%d,"voters_in_step":%[1]d,`, n))
 		})
 	}
 	relist := func(list []*servertest.Member, restarted ...*servertest.Member) {
