@@ -50,12 +50,6 @@ linters:
     rules:
       - text: field _msgpack is unused # a marker field that msgpack finds by name
         linters: [unused]
-      - text: SA1019 # these files keep or test the deprecated names that external programs depend on
-        path: (^actors/custom/internal/e2e/|^cmd/internal/outsidetest/|/released(_test)?\.go$)
-        linters: [staticcheck]
-      # The shell, the console, replay and the server's tests must send these exact requests, which applications no longer need.
-      - text: 'SA1019: .*\b(GetW|ExistsW|ChildrenW|AddWatch|RemoveWatches|ChildNames) is deprecated'
-        linters: [staticcheck]
 
 issues: # report all findings, without a limit
   max-issues-per-linter: 0

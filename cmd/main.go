@@ -25,8 +25,7 @@ var alerts string
 // The stages run in every server that the program starts, even if the stages key does not list them. To add a stage that runs only where
 // that key lists it, call [custom.Register] before Main instead.
 //
-// Main also accepts the command lines of server.Main, which have no subcommand. A custom build therefore starts a server if it has no
-// arguments, whereas troupe itself prints its help.
+// A custom build starts a server if it has no arguments, whereas troupe itself prints its help.
 func Main(args []string, stages ...custom.Spec) int {
 	pages, err := fs.Sub(manual, "troupe/manual")
 	if err != nil {

@@ -15,7 +15,6 @@ type Request struct {
 	Local      bool       // the session is known to the origin alone; nothing of it is in the tree
 	Fresh      bool       // it must see all that was acknowledged before it came, wherever that was
 	Keeper     bool       `msgpack:"-"` // the client knows ClickHouse Keeper's protocol; set only on the client's own server
-	Repeated   bool       `msgpack:"-"` // custom stages may have received it before: it is validated again, or resubmitted to a new leader
 	Received   int64      // monotonic microseconds at which the frame was read, for latencies
 }
 

@@ -32,17 +32,6 @@ const logTimeFormat = "2006-01-02T15:04:05.000Z07:00"
 // logPatience is how long the end of a process waits for who reads its log.
 const logPatience = time.Second
 
-// OpenLogger makes the logger that the configuration asks for: on standard error or appended to a file, for people or for
-// machines. now is the clock of the lines. Who logs never waits for the output: lines that it can't take are dropped, and their
-// number is logged. done waits up to a second until the last lines are written, and closes the file.
-func OpenLogger(c config.Logging, now func() time.Time) (logger zerolog.Logger, done func() error, err error) {
-	l, err := openLog(c, now)
-	if err != nil {
-		return zerolog.Nop(), func() error { return nil }, err
-	}
-	return l.logger, l.close, nil
-}
-
 // logOutput is a logger with the place that it writes to.
 type logOutput struct {
 	logger zerolog.Logger

@@ -133,15 +133,15 @@ func TestLoggerRefusesUnknownWords(t *testing.T) {
 	}
 }
 
-func TestOpenLoggerAppends(t *testing.T) {
+func TestOpenLogAppends(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "troupe.log")
 	for range 2 {
-		logger, done, err := OpenLogger(config.Logging{Level: "info", Format: "auto", File: path}, fixedNow)
+		l, err := openLog(config.Logging{Level: "info", Format: "auto", File: path}, fixedNow)
 		if err != nil {
 			t.Fatal(err)
 		}
-		logger.Info().Msg("started")
-		if err := done(); err != nil {
+		l.logger.Info().Msg("started")
+		if err := l.close(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -149,7 +149,7 @@ func TestOpenLoggerAppends(t *testing.T) {
 	if err != nil || strings.Count(string(text), `"message":"started"`) != 2 {
 		t.Errorf("file holds %q, %v; want two lines of JSON", text, err)
 	}
-	if _, _, err := OpenLogger(config.Logging{Level: "info", Format: "json", File: filepath.Dir(path)}, fixedNow); err == nil {
+	if _, err := openLog(config.Logging{Level: "info", Format: "json", File: filepath.Dir(path)}, fixedNow); err == nil {
 		t.Error("a folder was opened as log file")
 	}
 }

@@ -33,7 +33,7 @@ func TestStopDuringStart(t *testing.T) {
 			if end != nil {
 				return nil, end
 			}
-			return engine.ListenTCP(address)
+			return engine.ClientSockets{}.Listen(address)
 		})
 		go func() {
 			<-inside

@@ -220,7 +220,7 @@ func TestManualBackupDoesNotDelayTheArchive(t *testing.T) {
 	t.Parallel()
 	s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 2})
 	disktest.Must(t, disk.MkdirDurable(s.disk, backupDir))
-	_, err := s.env.Backups.Save(t.Context(), s.disk, backupDir+"/mine.backup", nil)
+	err := saveManually(t, s.env.Backups, s.disk, backupDir+"/mine.backup")
 	disktest.Must(t, err)
 	for range 2 {
 		s.write()

@@ -491,7 +491,7 @@ func TestOldEnsembleIsNotToldToRestore(t *testing.T) {
 	_, err := old.Connect().Create(t.Context(), "/app", nil, client.Persistent)
 	disktest.Must(t, err)
 	clock.pass(2 * time.Hour)
-	_, err = servertest.Standalone(t).Server().Env().Backups.Save(t.Context(), disk.OSFS{}, dir+"/neighbor"+archive.Suffix, nil)
+	err = saveManually(t, servertest.Standalone(t).Server().Env().Backups, disk.OSFS{}, dir+"/neighbor"+archive.Suffix)
 	disktest.Must(t, err)
 	env := *old.Members[0].Server().Env()
 	settings := *env.Config

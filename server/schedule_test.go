@@ -89,7 +89,7 @@ func TestBackupsAreSavedOnTime(t *testing.T) {
 			t.Errorf("after %d half hours the newest is of %v, before it was of %v; %d failures", half, now, newest, s.Failures())
 		}
 		if half == 0 {
-			if _, err := s.env.Backups.Save(t.Context(), s.disk, backupDir+"/mine"+archive.Suffix, nil); err != nil {
+			if err := saveManually(t, s.env.Backups, s.disk, backupDir+"/mine"+archive.Suffix); err != nil {
 				t.Fatal(err)
 			}
 			s.Check(t.Context())
@@ -202,4 +202,16 @@ func TestDue(t *testing.T) {
 			t.Errorf("last %v, now %v: %v", c.last, c.now, got)
 		}
 	}
+}
+
+// saveManually saves a backup that does not belong to the schedule.
+func saveManually(t *testing.T, service *backup.Service, fsys disk.FS, name string) error {
+	t.Helper()
+	stream, err := service.Take(t.Context())
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	_, err = file.Save(fsys, name, stream, nil)
+	return err
 }

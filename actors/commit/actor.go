@@ -128,9 +128,6 @@ func (a *commitActor) catchUp(ctx actor.Context, m *failover.CatchUp) {
 
 func (a *commitActor) resubmit(ctx actor.Context) {
 	items := a.core.resubmitAfterCatchUp()
-	for i := range items {
-		items[i].Repeated = true
-	}
 	for part := range messages.Batches(items, (*messages.Request).Size) {
 		ctx.Send(a.env.Writes, &messages.Requests{Items: part})
 	}

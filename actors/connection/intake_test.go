@@ -49,7 +49,7 @@ func deliver(c *Conn, input []byte, size int) (notices []any) {
 
 func written(c *Conn) (all []byte) {
 	for c.out.size() > 0 {
-		for u := c.TakeOutput(); u.Bytes > 0; u.Wrote() {
+		for u := c.TakeOutput(); u.Bytes > 0; u.wrote(len(u.Next())) {
 			all = append(all, u.Next()...)
 		}
 	}

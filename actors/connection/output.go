@@ -182,9 +182,6 @@ func (u *Unwritten) Next() []byte {
 	return u.pieces[0].Data[u.in:]
 }
 
-// Wrote records that all bytes returned by Next have been written.
-func (u *Unwritten) Wrote() { u.wrote(len(u.Next())) }
-
 // wrote records that n bytes have been written.
 func (u *Unwritten) wrote(n int) {
 	u.Bytes -= n

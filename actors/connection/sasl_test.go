@@ -26,7 +26,7 @@ func saslConn(t *testing.T, p *auth.SASL, require ...string) *Conn {
 
 // output removes and returns the connection's pending output.
 func output(c *Conn) (written []byte) {
-	for u := c.TakeOutput(); u.Bytes > 0; u.Wrote() {
+	for u := c.TakeOutput(); u.Bytes > 0; u.wrote(len(u.Next())) {
 		written = append(written, u.Next()...)
 	}
 	return written

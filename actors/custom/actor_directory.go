@@ -37,7 +37,7 @@ func directoryOf(env *stage.Env) *directory {
 		d := &directory{addresses: map[string]*address{}}
 		for _, s := range env.Options.Stages {
 			if active, ok := s.(Active); ok && active.Actor != nil {
-				d.addresses[active.ID] = &address{spec: active.CustomStage}
+				d.addresses[active.ID] = &address{spec: active.Spec}
 			}
 		}
 		return d

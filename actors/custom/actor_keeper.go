@@ -23,15 +23,6 @@ func (g *gate) present(i Item) Item {
 	if i.request != nil && i.keeper == nil && g.a.env.Options.Keeper.Enabled() {
 		i.translate()
 	}
-	if g.a.stage.Subtrees && i.request != nil && namesSeveral(i.request.Op) {
-		i.parts = &parts{}
-		first := i.Path()
-		for _, a := range g.filter.selectedAccesses(i.sent()) {
-			if a.Path != first {
-				i.parts.named = append(i.parts.named, a.Path)
-			}
-		}
-	}
 	return i
 }
 

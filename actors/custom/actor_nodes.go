@@ -82,12 +82,6 @@ func (e *Env) viewAt(item *Item, zxid messages.Zxid) View {
 	return v
 }
 
-// Repeated reports whether this member suspects that the stage has received the request before.
-//
-// Deprecated: Use RequestKey. After a change of leader, Repeated is false for repeated writes of other members' clients, and true for
-// writes that the previous leader never received, so a stage that relies on it both repeats and loses side effects.
-func (i *Item) Repeated() bool { return i.repeated || i.request != nil && i.request.Repeated }
-
 // EndBatch makes this write the last one of its batch at BeforeProposal. The stage must still release the later items, but need not check
 // them: the server ignores the results, and validates those writes again in a later batch, when the outcome of this write is certain.
 //

@@ -125,7 +125,7 @@ func WithDecoders(stages []Active) ([]Active, error) {
 				return nil, fmt.Errorf("duplicate stage id %s: stage %s needs it for decoding", s.ID+decoderSuffix, s.ID)
 			}
 			s.ID, s.Place, s.Filter, s.codec, s.decoder = s.ID+decoderSuffix, BeforeReply, codecFilter(messages.OpGetData), nil, s.codec
-			s.decoder.runIn(&s.CustomStage, messages.ErrSystemError, s.decoder.newDecoder)
+			s.decoder.runIn(&s.Spec, messages.ErrSystemError, s.decoder.newDecoder)
 			decoders = append(decoders, s)
 		}
 	}

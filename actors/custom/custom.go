@@ -175,9 +175,9 @@ func (s Spec) RunsOn(r stage.Role) bool {
 
 // Active is low-level server plumbing. It is a stage together with the settings that a server runs it with.
 type Active struct {
-	CustomStage // an alias of Spec
-	Settings    Settings
-	Warning     string // why the stage may not work together with the others; set by WithDecoders
+	Spec
+	Settings Settings
+	Warning  string // why the stage may not work together with the others; set by WithDecoders
 }
 
 // StageID is low-level server plumbing. It implements stage.Custom.

@@ -15,7 +15,7 @@ func TestFilterCoversEveryOperation(t *testing.T) {
 		if (op.Known() || op.IsWrite() || op.IsKeeper()) && bit(op) == 0 {
 			t.Errorf("a Filter cannot select %v", op)
 		}
-		if op.IsWrite() != slices.Contains(WriteOps(), stage.EquivalentOp(op)) {
+		if op.IsWrite() != slices.Contains(WriteOps(), op.Equivalent()) {
 			t.Errorf("WriteOps and IsWrite disagree about %v", op)
 		}
 	}

@@ -30,7 +30,6 @@ type Item struct {
 	part    *Access        // see Part
 
 	endsBatch bool // see EndBatch
-	repeated  bool // see Repeated
 }
 
 // replySeen is what a stage may know of a reply.

@@ -2,7 +2,6 @@ package custom
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -14,30 +13,7 @@ import (
 
 // translation is the part of a Keeper request that the equivalent ZooKeeper request does not express.
 type translation struct {
-	sent     *messages.Request
-	subtrees []string
-}
-
-// Subtrees returns the paths at and below which the request may delete, read or watch nodes that neither Path nor Changes names. For a
-// stage that declares Spec.Subtrees, these include the paths of a multiRead or setWatches that its Filter selects.
-//
-// Deprecated: Use Accesses, whose Scope reports the same.
-func (i *Item) Subtrees() (list []string) {
-	if i.keeper != nil {
-		list = slices.Clone(i.keeper.subtrees)
-	}
-	if i.parts != nil {
-		list = append(list, i.parts.named...)
-	}
-	if i.keeper != nil || i.request == nil || i.request.Op.IsWrite() {
-		return list
-	}
-	for _, a := range i.Accesses() {
-		if a.Scope == ScopeChildren || a.Scope == ScopeSubtree {
-			list = append(list, a.Path)
-		}
-	}
-	return slices.Compact(list)
+	sent *messages.Request
 }
 
 // sent returns the request as the client has sent it.
@@ -85,9 +61,6 @@ func (i *Item) translate() {
 		parts = executedParts(parts, i.txn.Body)
 	}
 	for k, p := range parts {
-		if t := p.Target(); descends(&t) {
-			i.keeper.subtrees = append(i.keeper.subtrees, strings.Clone(t.Node()))
-		}
 		parts[k] = equivalent(p)
 	}
 	shown := *i.request

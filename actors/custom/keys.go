@@ -175,7 +175,7 @@ func (e *SettingError) Error() string { return e.Key + ": " + e.Problem }
 // Configure is low-level server plumbing. It returns the stage with its settings, given as texts by key name. Absent keys have their
 // defaults. An invalid setting is reported as a SettingError; any other error means that the stage's Filter is invalid.
 func (s Spec) Configure(texts map[string]string) (Active, error) {
-	active := Active{CustomStage: s, Settings: Settings{values: map[string]any{}}}
+	active := Active{Spec: s, Settings: Settings{values: map[string]any{}}}
 	known := map[string]bool{}
 	for _, k := range s.AllKeys() {
 		known[k.Name] = true

@@ -11,10 +11,8 @@ import (
 // A multiRead, a setWatches and a recursive read concern more nodes than Item.Path shows. A stage at BeforeRequest that does not declare
 // Spec.Subtrees therefore receives a plain read for each of them, called a part, and then the request itself. The parts are never executed.
 
-// parts connects a request with its parts. The stage's copies of the items point to it too, but read only `named`, which never changes.
+// parts connects a request with its parts. The stage's copies of the items point to it too, but never read it.
 type parts struct {
-	named []string // the selected paths of a request that is not split; see Item.Subtrees
-
 	rejected *Item           // the first part that the stage has rejected
 	dropped  map[Access]bool // the watches that are not restored
 }

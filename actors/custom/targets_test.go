@@ -48,7 +48,7 @@ func TestTargetsKnowTheSequentialFlags(t *testing.T) {
 func describeTargets(r messages.Request) string {
 	item := Item{request: &r}
 	item.translate()
-	text := fmt.Sprintf("\n  path %q, subtrees %q\n  accesses", item.Path(), item.Subtrees())
+	text := fmt.Sprintf("\n  path %q\n  accesses", item.Path())
 	for _, a := range item.Accesses() {
 		text += fmt.Sprintf(" %v(%q%s", a.Op, a.Path, []string{"", " children", " subtree", " sequential", " ephemerals"}[a.Scope])
 		if a.Write {

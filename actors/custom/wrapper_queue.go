@@ -189,7 +189,7 @@ func (w *wrapper) requeue(held []entry) {
 			w.out = append(w.out, e)
 			continue
 		}
-		blocked[e.key], e.item.repeated = true, true
+		blocked[e.key] = true
 		all = append(all, e)
 		w.waitingBytes += int(e.size)
 	}

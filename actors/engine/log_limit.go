@@ -22,7 +22,6 @@ type LimitedLogger struct {
 
 	mu      sync.Mutex
 	buckets map[string]*logBucket
-	total   uint64
 }
 
 type logBucket struct {
@@ -64,9 +63,6 @@ func NewLimitedLogger(logger zerolog.Logger, burst int, interval time.Duration, 
 // Info starts a line at info, nil (which swallows all fields) when the reason has no token.
 func (l *LimitedLogger) Info(reason string) *zerolog.Event { return l.Event(zerolog.InfoLevel, reason) }
 
-// Warn starts a line at warn, nil (which swallows all fields) when the reason has no token.
-func (l *LimitedLogger) Warn(reason string) *zerolog.Event { return l.Event(zerolog.WarnLevel, reason) }
-
 // Event starts a line of any level. A line below the logger's level costs no token.
 func (l *LimitedLogger) Event(level zerolog.Level, reason string) *zerolog.Event {
 	event := l.On(&l.logger, level, reason)
@@ -103,13 +99,6 @@ func (l *LimitedLogger) On(logger *zerolog.Logger, level zerolog.Level, reason s
 	return event
 }
 
-// Suppressed counts the lines left out so far, of all reasons.
-func (l *LimitedLogger) Suppressed() uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.total
-}
-
 // take asks for a token. first tells that somebody has to see to it that what is left out will be told.
 func (l *LimitedLogger) take(reason string) (pass bool, suppressed uint64, first bool) {
 	l.mu.Lock()
@@ -119,7 +108,6 @@ func (l *LimitedLogger) take(reason string) (pass bool, suppressed uint64, first
 	b.fill(now, l.burst)
 	if b.tokens == 0 {
 		b.suppressed++
-		l.total++
 		first = !b.awaited && l.after != nil
 		b.awaited = b.awaited || first
 		return false, 0, first

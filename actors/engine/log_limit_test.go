@@ -17,7 +17,7 @@ func TestLimitedLogger(t *testing.T) {
 	lines := func(n int, reason string) int {
 		out.Reset()
 		for range n {
-			limited.Warn(reason).Str("from", "x").Msg("refused")
+			limited.Event(zerolog.WarnLevel, reason).Str("from", "x").Msg("refused")
 		}
 		return strings.Count(out.String(), "\n")
 	}
@@ -42,9 +42,6 @@ func TestLimitedLogger(t *testing.T) {
 	now = now.Add(time.Hour * 24)
 	if got := lines(5, "frame"); got != 2 {
 		t.Errorf("%d lines after a long pause, want the burst of 2", got)
-	}
-	if got := limited.Suppressed(); got != 3+1+2+1+3 {
-		t.Errorf("%d suppressed in all, want 10", got)
 	}
 }
 

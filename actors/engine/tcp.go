@@ -28,9 +28,6 @@ type ClientSockets struct {
 	NoKeepAlive bool
 }
 
-// ListenTCP listens for clients on an address (host:port; port 0 chooses a free one).
-func ListenTCP(address string) (Acceptor, error) { return ClientSockets{}.Listen(address) }
-
 // Listen listens for clients on an address (host:port; port 0 chooses a free one).
 func (o ClientSockets) Listen(address string) (Acceptor, error) {
 	var c net.ListenConfig

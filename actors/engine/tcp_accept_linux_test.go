@@ -17,7 +17,7 @@ import (
 func TestAcceptedSockets(t *testing.T) {
 	for _, address := range []string{"127.0.0.1:0", "[::1]:0", ":0"} {
 		t.Run(address, func(t *testing.T) {
-			a, err := ListenTCP(address)
+			a, err := ClientSockets{}.Listen(address)
 			if err != nil && address != ":0" {
 				t.Skip("this machine has no such address: ", err)
 			} else if err != nil {
@@ -101,7 +101,7 @@ func newAcceptingLoop(t *testing.T, address string) *acceptingLoop {
 	}
 	loop := newLoop(p)
 	t.Cleanup(loop.Stop)
-	tcp, err := ListenTCP(address)
+	tcp, err := ClientSockets{}.Listen(address)
 	if err != nil {
 		t.Fatal(err)
 	}

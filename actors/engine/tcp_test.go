@@ -108,7 +108,7 @@ func transports(t *testing.T, test func(t *testing.T, c *transportTest)) {
 	} {
 		t.Run(k.name, func(t *testing.T) {
 			c := &transportTest{t: t, loop: newLoop(k.poll), events: make(chan streamEvent, 1000)}
-			a, err := ListenTCP("127.0.0.1:0")
+			a, err := ClientSockets{}.Listen("127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -100,7 +100,7 @@ func TestOnlyAStageThatSelectsAWritePreventsItsReconstruction(t *testing.T) {
 	} {
 		spec := custom.Spec{Place: c.place, Roles: c.roles, Filter: func(custom.Settings) custom.Filter { return c.filter }}
 		k := newReadsKit(t)
-		k.f.completer.onLeader = custom.NeededWrites([]stage.Custom{custom.Active{CustomStage: spec}})
+		k.f.completer.onLeader = custom.NeededWrites([]stage.Custom{custom.Active{Spec: spec}})
 		if got := afterCatchUp(k, "create/a commit"); strings.HasPrefix(got, "exists@1 ") != c.answered {
 			t.Errorf("%s: the client receives %q", name, got)
 		}

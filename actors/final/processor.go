@@ -155,11 +155,6 @@ func (f *Processor) Written(m *messages.OutputWritten, nowUs int64) {
 	}
 }
 
-// Rested does nothing.
-//
-// Deprecated: The processor does not need to know when it is idle.
-func (f *Processor) Rested() {}
-
 // Sort continues sorting children for a short time and reports whether more work remains. The nodes take turns, so that a small one does
 // not wait for a huge one.
 func (f *Processor) Sort() (more bool) { return f.reader.orders.sortStep() }

@@ -222,7 +222,6 @@ func (a *speculatingActor) handleResults(ctx actor.Context, m *stage.Validation)
 func (a *speculatingActor) reconsider() {
 	first := len(a.items) // the first rejected request
 	for _, i := range a.requestOf {
-		a.items[i].Repeated = true
 		switch item, rejected := a.rejected[i]; {
 		case !rejected:
 		case i <= first:

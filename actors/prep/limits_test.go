@@ -100,11 +100,14 @@ func checkSent(t *rapid.T, p *messages.Proposal) {
 	if p.Header.Op == messages.OpReconfig {
 		limit = messages.MaxMembershipBytes + 200
 	}
-	var stream bytes.Buffer
-	if err := pack.NewWriter(&stream, 0).Write(&messages.Propose{Items: []messages.Proposal{*p}}); err != nil {
+	frame, err := pack.Encode(nil, &messages.Propose{Items: []messages.Proposal{*p}})
+	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := pack.NewReader(&stream, limit+32).Read(); err != nil {
+	if _, err = pack.FrameSize(frame, limit+32); err == nil {
+		_, _, err = pack.Decode(frame)
+	}
+	if err != nil {
 		t.Fatalf("%v of %d bytes: %v", p.Header.Op, len(p.Encoded), err)
 	}
 }

@@ -32,9 +32,6 @@ func MakesEphemeral(op messages.OpCode, flags int32) bool {
 	return (op == messages.OpCreate || op == messages.OpCreate2) && (flags == FlagEphemeral || flags == FlagEphemeralSequential)
 }
 
-// EquivalentOp returns the ZooKeeper operation that stands for one of Keeper's; see messages.OpCode.Equivalent.
-func EquivalentOp(op messages.OpCode) messages.OpCode { return op.Equivalent() }
-
 // NameCreates sets the opcode of each create in a multi to match its flag. In a multi, ZooKeeper uses the flag to decide whether to
 // create a container or a TTL node. For other nodes, the opcode determines whether the result includes a Stat. NameCreates returns
 // false if a record has a TTL flag but no TTL field, which makes the whole multi malformed.
@@ -62,22 +59,6 @@ func NameCreate(op messages.OpCode, flags int32) (named messages.OpCode, valid b
 	}
 	return op, true
 }
-
-// KeeperMulti returns the operations of a well-formed multi request that contains one of Keeper's operations, and nil for any other
-// request.
-func KeeperMulti(r *messages.Request) []jute.MultiOp {
-	if r.Op != messages.OpMulti {
-		return nil
-	}
-	d := jute.NewFrozenDecoder(r.Body)
-	if ops := jute.DecodeMulti(&d, false); d.Err() == nil && jute.HasKeeperOp(ops) {
-		return ops
-	}
-	return nil
-}
-
-// ShowsState reports whether an operation is a pure read of the tree; see messages.OpCode.IsRead.
-func ShowsState(op messages.OpCode) bool { return op.IsRead() }
 
 // Rejected returns a placeholder for a request that was rejected, for example by a custom stage. The placeholder takes r's position
 // among the session's requests, so the error is returned in order.

@@ -78,16 +78,10 @@ const (
 
 var errBareRequest = errors.New("the bare server does not support this request")
 
-// StartBare starts a bare server on a free port of the loopback interface. Every
-// key has a value already. The folder gets the file that sets are written to,
-// which is removed at the end. With a keyspace of zero keys, the server instead
-// stores the nodes that its clients create, as workloads require.
-func StartBare(dir string, keys keyspace.Keyspace) (*BareServer, error) {
-	return StartBareTLS(dir, keys, nil)
-}
-
-// StartBareTLS is like [StartBare], but the server accepts only TLS connections, unless config is nil.
-func StartBareTLS(dir string, keys keyspace.Keyspace, config *tls.Config) (*BareServer, error) {
+// StartBare starts a bare server on a free port of the loopback interface. Every key already has a value. Sets are written to a temporary
+// file in dir. With a keyspace of zero keys, the server instead stores the nodes that its clients create, as workloads require. It accepts
+// only TLS connections, unless config is nil.
+func StartBare(dir string, keys keyspace.Keyspace, config *tls.Config) (*BareServer, error) {
 	b := &BareServer{
 		listener: -1, keys: keys, values: make([][]byte, keys.Count), watchers: make(map[uint32][]*bareConn),
 		input: make([]byte, bareInputBytes), done: make(chan struct{}), tls: config,

@@ -20,7 +20,7 @@ import (
 // bareConfig starts a bare server and returns what a run against it needs.
 func bareConfig(t *testing.T, keys keyspace.Keyspace) load.Config {
 	t.Helper()
-	b, err := StartBare(t.TempDir(), keys)
+	b, err := StartBare(t.TempDir(), keys, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +149,7 @@ func TestBareServerRefusesWhatItDoesNotKnow(t *testing.T) {
 		}
 	}
 
-	b, err := StartBare(t.TempDir(), keys)
+	b, err := StartBare(t.TempDir(), keys, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ func TestBareServerWithTLS(t *testing.T) {
 	config := &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: ca.Pool(), ServerName: "127.0.0.1"}
 	for _, size := range []int{100, 1_000_000} {
 		keys := keyspace.Keyspace{Root: "/bench", Count: 3, ValueBytes: size}
-		b, errStart := StartBareTLS(t.TempDir(), keys, config)
+		b, errStart := StartBare(t.TempDir(), keys, config)
 		mixed, errMixed := scenario.Mixed(70)
 		if err := errors.Join(errStart, errMixed); err != nil {
 			t.Fatal(err)

@@ -53,8 +53,6 @@ other curves run only if their flags are given, and there is no time limit unles
 	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
 	set.DurationVar(&f.cfg.Patience, "timeout", f.cfg.Patience, "time limit for measuring one point of a curve; the curve ends at the first "+
 		"point that exceeds it (0 for no limit)")
-	set.DurationVar(&f.cfg.Patience, "patience", f.cfg.Patience, "alias for --timeout")
-	_ = set.MarkHidden("patience") // fails only if the flag does not exist
 	addDirFlag(set, &f.cfg.Dir)
 	set.StringVarP(&f.find.out, "out", "o", "bench-grow", "directory for the raw data, the HTML report, the PNG image and the server logs")
 	return c

@@ -22,7 +22,7 @@ import (
 func latencyCommand() *cobra.Command {
 	f := &flags{}
 	c := &cobra.Command{
-		Use: "latency", Aliases: []string{"way"}, Args: cobra.NoArgs,
+		Use: "latency", Args: cobra.NoArgs,
 		Short: "Break down write latency by stage and show the bottleneck",
 		Long: `Set random keys while polling the servers. The report shows where the median
 write and the slowest writes spent their time, and each kind of actor's busy time per write.

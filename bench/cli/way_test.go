@@ -63,19 +63,3 @@ func TestLatencyRejects(t *testing.T) {
 		}
 	}
 }
-
-// TestOldSpellings checks that the `way` command and --patience are still accepted as aliases, and that the help shows only --timeout.
-func TestOldSpellings(t *testing.T) {
-	if c, _, err := New().Find([]string{"way"}); err != nil || c.Name() != "latency" {
-		t.Errorf("way runs %q (%v), want latency", c.Name(), err)
-	}
-	for _, flag := range []string{"--timeout", "--patience"} {
-		out, err := execute("grow", "--only", "troupe", "--troupe", "true", "-o", t.TempDir(), flag, "-7s")
-		if err == nil || !strings.Contains(err.Error(), "invalid timeout -7s") {
-			t.Errorf("grow %s -7s: got %v, want an invalid timeout\n%s", flag, err, out)
-		}
-	}
-	if out, err := execute("grow", "--help"); err != nil || !strings.Contains(out, "--timeout") || strings.Contains(out, "patience") {
-		t.Errorf("the help must show --timeout and hide --patience: %v\n%s", err, out)
-	}
-}

@@ -12,11 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/server/srvr"
 )
 
-// Mode returns a server's mode as reported by the four-letter word srvr: "leader", "follower", "standalone", "observer" or "read-only".
-func Mode(address string, timeout time.Duration) (string, error) {
-	return new(Access).Mode(address, timeout)
-}
-
 // Mode is like the function [Mode], but uses TLS if that is configured.
 func (a *Access) Mode(address string, timeout time.Duration) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)

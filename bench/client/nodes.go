@@ -30,29 +30,6 @@ func (c *Client) Mkdir(path string, timeout time.Duration) error {
 	return c.callOn(wire.OpCreate, path, be.AppendUint32(dataAndACL, 0), wire.CodeNodeExists, timeout, nil)
 }
 
-// Rmdir deletes a node, if it exists and has no children.
-func (c *Client) Rmdir(path string, timeout time.Duration) error {
-	return c.callOn(wire.OpDelete, path, be.AppendUint32(nil, ^uint32(0)), wire.CodeNoNode, timeout, nil)
-}
-
-// RemoveTree deletes a node and all its descendants, if it exists.
-func (c *Client) RemoveTree(path string, timeout time.Duration) error {
-	var names []string
-	err := c.callOn(wire.OpChildren, path, []byte{0}, wire.CodeNoNode, timeout, func(answer []byte) (err error) {
-		names, err = wire.ParseNames(answer)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		if err := c.RemoveTree(path+"/"+name, timeout); err != nil {
-			return err
-		}
-	}
-	return c.Rmdir(path, timeout)
-}
-
 // GetKey reads a key and checks its value.
 func (c *Client) GetKey(k keyspace.Keyspace, key uint32, timeout time.Duration) error {
 	check := func(answer []byte) error { return wire.CheckData(answer, key, k.ValueBytes) }

@@ -155,7 +155,7 @@ func (c *comparer) withBare(keys keyspace.Keyspace, use func(load.Config) error)
 	if c.cfg.TLS != nil {
 		secure = c.cfg.TLS.Config
 	}
-	b, err := baseline.StartBareTLS(c.cfg.Dir, keys, secure)
+	b, err := baseline.StartBare(c.cfg.Dir, keys, secure)
 	if err != nil {
 		return err
 	}

@@ -85,9 +85,6 @@ func (c *Control) Session(index int) *Session { return c.loop.sessions[index] }
 // Now returns the loop's clock, which is updated once per read call.
 func (c *Control) Now() time.Duration { return c.loop.now }
 
-// SendAt sets the time from which the latency of the next requests is measured, until the clock is next updated.
-func (c *Control) SendAt(due time.Duration) { c.loop.stamp = due }
-
 // Open opens a new session in place of s, which must not be connected. A timeout of 0 requests the Config's session timeout.
 func (c *Control) Open(s *Session, timeout time.Duration) {
 	s.requested, s.resume = timeout, false

@@ -99,11 +99,3 @@ func ProgressLine(w io.Writer) (show func(Progress), clear func()) {
 	line := screen.NewProgress(w)
 	return func(p Progress) { line.ShowNow(p.String()) }, line.Done
 }
-
-// ProgressLineWithin is like ProgressLine, but also cuts the line to width().
-//
-// Deprecated: use ProgressLine, which cuts the line to the terminal's width.
-func ProgressLineWithin(w io.Writer, width func() int) (show func(Progress), clear func()) {
-	line := screen.NewProgress(w)
-	return func(p Progress) { line.ShowNow(screen.Cut(p.String(), width())) }, line.Done
-}

@@ -18,7 +18,7 @@ func TestConnectFrameIsByteExact(t *testing.T) {
 		0, 0, 0, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, // password
 		0, // not read-only
 	}
-	if got := wire.AppendConnectRequest(nil, 30_000); !bytes.Equal(got, want) {
+	if got := wire.AppendReconnectRequest(nil, 30_000, 0, wire.ConnectResponse{}); !bytes.Equal(got, want) {
 		t.Errorf("got  %x\nwant %x", got, want)
 	}
 }

@@ -14,13 +14,8 @@ var ErrWrongAnswer = errors.New("wrong answer")
 // ErrRefusedSession indicates that the server refused the session, which is how it reports that a session has expired.
 var ErrRefusedSession = errors.New("the server refused the session")
 
-// AppendConnectRequest appends the frame that requests a new session. The timeout is in milliseconds.
-func AppendConnectRequest(b []byte, timeoutMS int32) []byte {
-	return AppendReconnectRequest(b, timeoutMS, 0, ConnectResponse{})
-}
-
 // AppendReconnectRequest appends the frame that resumes a session on a new connection. A server that has not yet seen the given zxid
-// must refuse the connection.
+// must refuse the connection. With the zero session, the frame requests a new one.
 func AppendReconnectRequest(b []byte, timeoutMS int32, zxid int64, session ConnectResponse) []byte {
 	b, start := jute.BeginFrame(b)
 	r := jute.ConnectRequest{

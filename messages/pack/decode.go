@@ -144,3 +144,10 @@ func fillInProposal(p *messages.Proposal) (err error) {
 	p.Header, p.Body, err = messages.ViewFrozenTxn(p.Encoded) // which is the message's own
 	return err
 }
+
+func clampLimit(limit int) int {
+	if limit <= 0 {
+		return MaxBody
+	}
+	return min(limit, LongestBody)
+}

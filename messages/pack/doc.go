@@ -26,17 +26,14 @@
 //	 9 Deliveries         28 Revalidated        70 Identity
 //	10 Output             29 SessionOpened      71 ACL
 //	11 Applied            30 SessionClosed      72 Stat
-//	12 DiskSpace          31 BucketJoin         73 TxnHeader
-//	                      32 BucketLeave
-//	                      33 BucketDue
-//	                      34 (was never sent)
+//	12 DiskSpace          31-34 (reserved)      73 TxnHeader
 //	                      35 SessionInfo
 //	                      36 UpgradeRefused
 //	                      37 SessionsExpired
 //
 //	100 Hello             120 LearnerInfo       129 NewLeader          138 Touches
 //	101 HelloRefused      121 LeaderInfo        130 NewLeaderAck       139 RemoteCompletions
-//	102 KeepAlive         122 EpochAck          131 UpToDate           140 Durable
+//	102 KeepAlive         122 EpochAck          131 UpToDate           140 (reserved)
 //	103 Vote              123 Truncate          132 Propose            141 SyncRequests
 //	104 Notification      124 Truncated         133 Ack                142 SyncRequest
 //	105 Elected           125 SnapBegin         134 Commit             143 SessionOwnership

@@ -1,63 +1,13 @@
 package txnlog
 
 import (
-	"errors"
 	"fmt"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"io"
 	"path"
 	"strconv"
 	"strings"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
 )
-
-// Report is what Check found.
-type Report struct {
-	Segments []Segment
-	Records  uint64
-	First    uint64   // zxid of the first record, 0 if there is none
-	Last     uint64   // zxid of the last
-	Notices  []Notice // a torn tail, which the next start cuts off
-	Damage   error    // the first damage met, nil if there is none
-}
-
-// Check reads a whole log and verifies all of it. It changes nothing. The error
-// is for a log that cannot be read; damage is in the report.
-func Check(fsys disk.FS, dir string, databaseID uint64) (Report, error) {
-	var report Report
-	segments, err := ListSegments(fsys, dir)
-	if err != nil {
-		return report, err
-	}
-	report.Segments = segments
-	r, err := OpenReader(ReaderOptions{FS: fsys, Dir: dir, DatabaseID: databaseID, AnyStart: true})
-	if err != nil {
-		return report.withDamage(err)
-	}
-	defer r.Close()
-	for {
-		rec, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			report.Notices = r.Notices()
-			return report, nil
-		}
-		if err != nil {
-			return report.withDamage(err)
-		}
-		if report.Records == 0 {
-			report.First = rec.Zxid
-		}
-		report.Records++
-		report.Last = rec.Zxid
-	}
-}
-
-func (r Report) withDamage(err error) (Report, error) {
-	if errors.Is(err, disk.ErrDamaged) {
-		r.Damage = err
-		return r, nil
-	}
-	return r, err
-}
 
 // ParseCut reads the FILE@OFFSET that a disk.DamageError's remedy names.
 func ParseCut(s string) (file string, off int64, err error) {

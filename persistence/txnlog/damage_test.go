@@ -3,12 +3,13 @@ package txnlog
 import (
 	"errors"
 	"fmt"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
 	"path"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // place is a record's position in a segment.
@@ -137,10 +138,6 @@ func checkRefused(t *testing.T, name string, p place, m *disk.MemFS, before []pl
 	}
 	if len(zxids) != want {
 		t.Errorf("%s: %d records before the damage, want %d", name, len(zxids), want)
-	}
-	report, err := Check(m, logDir, disktest.DatabaseID)
-	if err != nil || !errors.Is(report.Damage, disk.ErrDamaged) || report.Records != uint64(want) {
-		t.Errorf("%s: check: %+v, %v", name, report, err)
 	}
 }
 

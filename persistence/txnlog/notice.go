@@ -39,11 +39,6 @@ func (n Notice) String() string {
 		n.File, n.Offset, n.Reason, n.Bytes, english.PluralWord(int(n.Bytes), "byte", ""), whole)
 }
 
-// CopyRemedy is a remedy for a member that has lost data.
-//
-// Deprecated: the server does not print it, because it gives up the member's data without checking for a better copy.
-const CopyRemedy = "start the server with db.autocreate=false so that it copies all data from the leader"
-
 // CutRemedy is what a person can do about damage in a log: the last resort is the command that gives up what lies
 // behind a spot. It sets the bytes aside instead of destroying them.
 func CutRemedy(file string, off int64) string {

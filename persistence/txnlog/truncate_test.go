@@ -3,11 +3,12 @@ package txnlog
 import (
 	"errors"
 	"fmt"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
 	"io"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 func TestTruncateAfter(t *testing.T) {
@@ -100,10 +101,6 @@ func TestStartAfter(t *testing.T) {
 	wantRange(t, m, logDir, 102, 103, 103)
 	if zxids, _, err := readLog(m, logDir, 3); !errors.Is(err, disk.ErrDamaged) || len(zxids) != 2 {
 		t.Errorf("across the jump: %v, %v", zxids, err)
-	}
-	report, err := Check(m, logDir, 0)
-	if err != nil || report.Damage != nil || report.Records != 8 || report.First != 1 || report.Last != 103 {
-		t.Errorf("check: %+v, %v", report, err)
 	}
 	l = mustOpenLog(t, o)
 	if last, err := l.TruncateAfter(100); err != nil || last != 100 {

@@ -10,10 +10,6 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 )
 
-// NewFourLetterWords makes the actor that answers four-letter words. It waits for other actors' answers and may look at the
-// disk, so it has a goroutine to itself.
-func NewFourLetterWords(env *command.Environment) *actor.Props { return wordProps(env, nil) }
-
 func wordProps(env *command.Environment, server *Server) *actor.Props {
 	running := make(chan struct{}, maxKeeperWords)
 	return env.Runtime.PinnedProps("commands", func() actor.Actor {

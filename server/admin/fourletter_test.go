@@ -24,7 +24,7 @@ func TestFailedWordClosesItsConnection(t *testing.T) {
 		return nil
 	}
 	root := env.Runtime.System.Root
-	words := root.Spawn(NewFourLetterWords(env))
+	words := root.Spawn(wordProps(env, nil))
 	answers := make(chan *messages.Output, 2)
 	conn := root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 		if o, ok := ctx.Message().(*messages.Output); ok {

@@ -64,7 +64,7 @@ func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 		w, finish = pacedResponseWithin(w, maxHistoryLag)
 		defer finish()
 	}
-	body, err := command.AnswerJSONTo(h.env, by, name, r.URL.Query())
+	body, err := command.AnswerJSON(h.env, by, name, r.URL.Query())
 	h.write(w, name, body, err, func() { w.WriteHeader(about.Status(h.env.Config)) })
 }
 

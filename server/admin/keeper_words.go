@@ -56,7 +56,8 @@ var keeperWords = map[string]keeperWord{
 // KeeperWords returns the four-letter words that a server with keeper.compatible=true knows in addition to command.Words.
 func KeeperWords() []string { return slices.Sorted(maps.Keys(keeperWords)) }
 
-// FourLetterWords is like NewFourLetterWords, but the actor also answers the KeeperWords that the whitelist allows.
+// FourLetterWords creates the actor that answers four-letter words, and the KeeperWords that the whitelist allows. It waits for other
+// actors and may read the disk, so it has its own goroutine.
 func (a *Server) FourLetterWords() *actor.Props { return wordProps(a.env, a) }
 
 // answerKeeperWord reports whether m is an allowed word of Keeper, and if so starts to answer it. These words may wait for other

@@ -32,7 +32,7 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 	throttled := paced{s.o.Keys.FS(fsys), ctx.Done()}
 	var info file.Info
 	if bucket.IsURL(name) {
-		info, err = bucket.SaveEncryptedBackup(throttled, s.o.Keys, name, stream, stream.Bytes, nil)
+		info, err = bucket.SaveBackup(throttled, s.o.Keys, name, stream, stream.Bytes, nil)
 		if err != nil && info.FileBytes > 0 { // retention would never see an unreadable object, and every retry would add one
 			disk.Discard(fsys, nil, name)
 		}

@@ -187,20 +187,6 @@ func (c *counted) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Save takes a backup and saves it under name, with the guarantees of file.Save. progress may be nil.
-func (s *Service) Save(ctx context.Context, fsys disk.FS, name string, progress func(bytes, total int64)) (file.Info, error) {
-	stream, err := s.Take(ctx)
-	if err != nil {
-		return file.Info{}, err
-	}
-	defer stream.Close()
-	return file.Save(fsys, name, stream, func(bytes int64) {
-		if progress != nil {
-			progress(bytes, stream.Bytes)
-		}
-	})
-}
-
 // serveBackup handles a member's backup request on the leader.
 func (s *Service) serveBackup(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var o takeRequest

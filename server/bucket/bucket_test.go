@@ -254,7 +254,7 @@ func TestSaveBackupVerifiesBothWays(t *testing.T) {
 	bad := bytes.Clone(good)
 	bad[len(bad)-1] ^= 1
 	save := func(data []byte) error {
-		_, err := SaveBackup(mounted(t), dir+"/x.backup", bytes.NewReader(data), int64(len(data)), nil)
+		_, err := SaveBackup(mounted(t), nil, dir+"/x.backup", bytes.NewReader(data), int64(len(data)), nil)
 		return err
 	}
 	if err := save(good); err != nil {

@@ -57,13 +57,9 @@ func Put(fsys disk.FS, url string, size int64, write func(io.Writer) error) erro
 // accept may be nil; it can reject the backup by its header. fsys may wrap a result of Mount, if it has a method Unwrap that returns it.
 // If the upload succeeds but the store refuses or fails the read, the object is kept, and the error comes with an Info that has only
 // FileBytes. An object that is read back with other contents is deleted.
-func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept func(backup.Info) error) (backup.Info, error) {
-	return SaveEncryptedBackup(fsys, nil, url, stream, size, accept)
-}
-
-// SaveEncryptedBackup is like SaveBackup, but encrypts the object unless keys is nil. The URL must then end in encryption.Suffix, and
-// fsys must read through keys.FS.
-func SaveEncryptedBackup(
+//
+// The object is encrypted unless keys is nil. The URL must then end in encryption.Suffix, and fsys must read through keys.FS.
+func SaveBackup(
 	fsys disk.FS, keys *encryption.Keys, url string, stream io.Reader, size int64, accept func(backup.Info) error,
 ) (backup.Info, error) {
 	target := fsys

@@ -14,7 +14,7 @@ func (c *Client) Get(ctx context.Context, path string) ([]byte, Stat, error) {
 
 // GetW is like Get, and reports the node's next change to Options.OnEvent.
 //
-// Deprecated: Use [Conn.Watch], and call Get in its loop.
+// This is a low-level call. Most programs use [Conn.Watch], and call Get in its loop.
 func (c *Client) GetW(ctx context.Context, path string) ([]byte, Stat, error) {
 	return c.get(ctx, path, dataWatch)
 }
@@ -36,7 +36,7 @@ func (c *Client) Exists(ctx context.Context, path string) (Stat, error) {
 
 // ExistsW is like Exists, and reports the node's creation or next change to Options.OnEvent.
 //
-// Deprecated: Use [Conn.Watch], and call Exists in its loop.
+// This is a low-level call. Most programs use [Conn.Watch], and call Exists in its loop.
 func (c *Client) ExistsW(ctx context.Context, path string) (Stat, error) {
 	return c.exists(ctx, path, existWatch)
 }
@@ -54,14 +54,14 @@ func (c *Client) Children(ctx context.Context, path string) ([]string, Stat, err
 
 // ChildrenW is like Children, and reports the next change of the list to Options.OnEvent.
 //
-// Deprecated: Use [Conn.Watch], and call Children in its loop.
+// This is a low-level call. Most programs use [Conn.Watch], and call Children in its loop.
 func (c *Client) ChildrenW(ctx context.Context, path string) ([]string, Stat, error) {
 	return c.children(ctx, messages.OpGetChildren2, path, childWatch)
 }
 
 // ChildNames returns the unsorted names of a node's children.
 //
-// Deprecated: Use [Conn.Children].
+// This is a low-level call. Most programs use [Conn.Children].
 func (c *Client) ChildNames(ctx context.Context, path string) ([]string, error) {
 	names, _, err := c.children(ctx, messages.OpGetChildren, path, noWatch)
 	return names, err

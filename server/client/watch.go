@@ -12,7 +12,7 @@ import (
 // AddWatch sets a watch that reports to Options.OnEvent and stays until it is removed: WatchPersistent for the node and its list of
 // children, WatchPersistentRecursive for the node and its descendants. Changes during a disconnect are not reported; Watch handles that.
 //
-// Deprecated: Use [Conn.Watch] with WatchOptions.Children or WatchOptions.Recursive.
+// This is a low-level call. Most programs use [Conn.Watch] with WatchOptions.Children or WatchOptions.Recursive.
 func (c *Client) AddWatch(ctx context.Context, path string, mode messages.WatchMode) error {
 	call := &Call{Op: messages.OpAddWatch, path: c.serverPath(path)}
 	var modes watchModes
@@ -74,7 +74,7 @@ func (c *Client) CheckWatches(ctx context.Context, path string, what messages.Wa
 // and WaitDeleted. OnEvent receives an event for each kind of watch that is removed; if there is none, the error is messages.ErrNoWatcher.
 // With local, a client that cannot reach the server still forgets the watches, so that they are not set on the next connection.
 //
-// Deprecated: Use [Conn.Watch], which removes its watch when the loop ends.
+// This is a low-level call. Most programs use [Conn.Watch], which removes its watch when the loop ends.
 func (c *Client) RemoveWatches(ctx context.Context, path string, what messages.WatcherType, local bool) error {
 	call := &Call{Op: messages.OpRemoveWatches, path: c.serverPath(path), removes: what}
 	err := c.removeWatches(ctx, call, path)

@@ -125,13 +125,6 @@ type memberWatchers struct {
 	Total    int       `json:"total"`
 }
 
-// Watchers lists the clients whose watches cover a path, at most 1000 per member. If some members did not respond, it returns the
-// partial list together with an IncompleteError.
-func (s *Service) Watchers(ctx context.Context, path string) ([]Watcher, error) {
-	list, _, err := s.watchers(ctx, path)
-	return list, err
-}
-
 func (s *Service) watchers(ctx context.Context, path string) (list []Watcher, total int, err error) {
 	answers, missing := askAll[*memberWatchers](ctx, s, callWatchers, path)
 	list = []Watcher{}

@@ -67,15 +67,6 @@ func (f *MembershipFiles) Propose(m messages.Membership) error {
 	return f.apply(planProposal(f.config, m))
 }
 
-// Proposed reads that file; false if there is none.
-func (f *MembershipFiles) Proposed() (messages.Membership, bool, error) {
-	m, _, err := loadDynamic(nextName(f.config), f.read)
-	if errors.Is(err, fs.ErrNotExist) {
-		return messages.Membership{}, false, nil
-	}
-	return m, err == nil, err
-}
-
 // Withdraw removes that file, as the proposal has failed.
 func (f *MembershipFiles) Withdraw() error {
 	return f.apply([]fileChange{{path: nextName(f.config), remove: true}})

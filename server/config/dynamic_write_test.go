@@ -226,7 +226,7 @@ func checkAfterCrash(t *testing.T, disk *disk.MemFS, old, next messages.Membersh
 	if c := startFrom(t, disk); !c.Ensemble.Membership.Equal(next) || c.ClientListen() != "127.0.0.1:2181" {
 		t.Fatalf("completed, the membership is\n%s", c.Ensemble.Membership)
 	}
-	if m, found, err := files.Proposed(); found || err != nil {
+	if m, found, err := proposalIn(files); found || err != nil {
 		t.Fatalf("completed, there is still a proposal: %v, %v", m, err)
 	}
 	names, err := disk.ReadDir("/etc")
@@ -246,7 +246,7 @@ func TestProposalCrash(t *testing.T) {
 	second := membershipOf(t, "server.1=a:1:2;3\nserver.2=b:1:2;3\nserver.9=c:1:2;3", 8)
 	fsys := writtenDisk(t, map[string]string{"/etc/zoo.cfg": firstStatic, "/data/myid": "1\n"})
 	files := filesOn(t, startFrom(t, fsys), fsys)
-	if _, found, err := files.Proposed(); found || err != nil {
+	if _, found, err := proposalIn(files); found || err != nil {
 		t.Fatalf("at first there is a proposal, %v", err)
 	}
 	if err := files.Propose(first); err != nil {
@@ -260,7 +260,7 @@ func TestProposalCrash(t *testing.T) {
 		done = err == nil
 		for seed := range uint64(8) {
 			after := base.CrashClone(rand.New(rand.NewPCG(seed, uint64(points))))
-			m, found, err := filesOn(t, startFrom(t, after), after).Proposed()
+			m, found, err := proposalIn(filesOn(t, startFrom(t, after), after))
 			if err != nil || !found || !(m.Equal(second) || (!done && m.Equal(first))) {
 				t.Fatalf("after %d changes (done: %v) the proposal is %v, %v, %v", points, done, found, m, err)
 			}
@@ -269,7 +269,7 @@ func TestProposalCrash(t *testing.T) {
 	if err := files.Withdraw(); err != nil {
 		t.Fatal(err)
 	}
-	if _, found, _ := files.Proposed(); found {
+	if _, found, _ := proposalIn(files); found {
 		t.Error("a proposal that was withdrawn is there")
 	}
 	if err := files.Withdraw(); err != nil {
@@ -353,4 +353,13 @@ func TestNoMembershipFiles(t *testing.T) {
 	if err := lost.Activate(messages.Membership{}); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("without the main file: %v", err)
 	}
+}
+
+// proposalIn reads the file that Propose writes.
+func proposalIn(f *MembershipFiles) (m messages.Membership, found bool, err error) {
+	m, _, err = loadDynamic(nextName(f.config), f.read)
+	if errors.Is(err, fs.ErrNotExist) {
+		return messages.Membership{}, false, nil
+	}
+	return m, err == nil, err
 }

@@ -45,12 +45,9 @@ forceSync off. The server logs a warning at startup when the result may be unexp
 // helpWidth is where lines of the help are broken.
 const helpWidth = 100
 
-// WriteHelp prints the table of all keys: name, allowed values and unit, default, variable, effect. It is the
-// documentation of the configuration, and the text of `troupe serve --help-config`.
-func WriteHelp(w io.Writer) error { return WriteHelpWithStages(w, nil) }
-
-// WriteHelpWithStages is like WriteHelp, and also lists the keys of stages that the program adds without registering them.
-func WriteHelpWithStages(w io.Writer, stages []custom.Spec) error {
+// WriteHelp prints the text of `troupe serve --help-config`: each key with its values, default, variable and effect. It includes the keys
+// of stages that the program adds without registering them.
+func WriteHelp(w io.Writer, stages []custom.Spec) error {
 	out := bufio.NewWriter(w)
 	out.WriteString(helpIntro)
 	for _, group := range keyGroups {

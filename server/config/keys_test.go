@@ -106,7 +106,7 @@ func TestEnvNames(t *testing.T) {
 
 func TestHelpListsEveryKey(t *testing.T) {
 	var out bytes.Buffer
-	if err := WriteHelp(&out); err != nil {
+	if err := WriteHelp(&out, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, variable := range []string{"[SERVER_N]", "[GROUP_N]", "[WEIGHT_N]", "[TICK_TIME]"} {

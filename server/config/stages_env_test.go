@@ -111,7 +111,7 @@ func TestStageVariablesOfTheProgram(t *testing.T) {
 
 func TestHelpShowsStageVariables(t *testing.T) {
 	var out bytes.Buffer
-	if err := WriteHelp(&out); err != nil {
+	if err := WriteHelp(&out, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"[STAGE_<ID>_<KEY>]", "[STAGE_AUDIT_FILE]", "[STAGE_AUDIT_SESSIONS_FILE]", "[STAGE_RATELIMIT_POLICY]"} {

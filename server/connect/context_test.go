@@ -29,7 +29,6 @@ func TestCurrentContext(t *testing.T) {
 		"a server":            {"--server x", nil, false, "x "},
 		"an admin port":       {"--admin x", nil, false, "local "},
 		"another context":     {"--context test", nil, false, "test test"},
-		"by its former name":  {"--profile test", nil, false, "test test"},
 		"a server's variable": {"", map[string]string{"TROUPE_SERVER": "x"}, false, "x "},
 		"a variable":          {"", map[string]string{"TROUPE_CONTEXT": "test"}, false, "test test"},
 		"its former name":     {"", map[string]string{"TROUPE_PROFILE": "test"}, false, "test test"},

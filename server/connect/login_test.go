@@ -57,7 +57,7 @@ func TestWaysToLogIn(t *testing.T) {
 		"password of a file":        {"--sasl-user ann --sasl-password-file " + password, nil, "ann"},
 		"of a variable":             {"--sasl-user ann", variables{"TROUPE_SASL_PASSWORD": "geheim"}, "ann"},
 		"asked for":                 {"--sasl-user ann", nil, "ann"},
-		"of a profile":              {"--profile prod", nil, "ann"},
+		"of a profile":              {"--context prod", nil, "ann"},
 		"wrong":                     {"--sasl-user ann", variables{"TROUPE_SASL_PASSWORD": "falsch"}, "error SASL authentication refused"},
 		"JAAS":                      {"--jaas " + client, nil, "ann"},
 		"another section":           {"--jaas-section Other --jaas " + client, nil, "ann"},

@@ -57,12 +57,6 @@ type Connection struct {
 // variables and contexts.
 func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 	f := &Flags{set: set, own: own}
-	set.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == "profile" { // former name of the flag
-			name = contextFlag
-		}
-		return pflag.NormalizedName(name)
-	})
 	set.Var(&text{to: &f.context, name: "NAME"}, contextFlag, "name of the context to use (see troupe context); can also be set with "+
 		"$TROUPE_CONTEXT")
 	for _, r := range table {

@@ -44,7 +44,7 @@ func (s *Service) Close() {
 type Route struct {
 	Pattern string      // an http.ServeMux pattern with a method
 	Need    access.Role // the role required if the port has access control
-	// If Guarded is set, the role is required even if the port has no access control, as with access.Authorizer.WrapAlways.
+	// If Guarded is set, the role is required even if the port has no access control.
 	Guarded bool
 	Open    bool // the route is a static file, so other origins may link to it
 	Handler http.HandlerFunc

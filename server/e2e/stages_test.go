@@ -124,7 +124,7 @@ func TestStageSettingsAreChecked(t *testing.T) {
 		t.Errorf("active: %+v", a)
 	}
 	var help bytes.Buffer
-	if err := config.WriteHelp(&help); err != nil {
+	if err := config.WriteHelp(&help, nil); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(help.String(), "stage.test-settings.rate") || !strings.Contains(help.String(), "Requests a second.") {

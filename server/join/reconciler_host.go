@@ -35,21 +35,6 @@ func (k *Keeper) Reconciler() *Reconciler {
 	}
 }
 
-// Run reconciles on the caller's goroutine and the real clock until ctx is done. A server uses Reconciler.Start instead.
-func (k *Keeper) Run(ctx context.Context) {
-	tick := time.NewTicker(reconcileInterval)
-	defer tick.Stop()
-	r, began := k.Reconciler(), time.Now()
-	for {
-		select {
-		case <-tick.C:
-			r.step(ctx, time.Since(began).Milliseconds())
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
 // Calm logs the reasons why a server is waiting, through an engine.LimitedLogger. It logs a new message immediately and repeats an
 // unchanged message every 30 seconds.
 type Calm struct {

@@ -144,9 +144,6 @@ func (s *Service) survey(ctx context.Context, addresses []Address) []State {
 	return append([]State{own}, others...)
 }
 
-// Report queries all current and former members and compares their states.
-func (s *Service) Report(ctx context.Context) Report { return s.report(ctx, "") }
-
 func (s *Service) report(ctx context.Context, loss string) Report {
 	addresses := s.addresses(nil)
 	states := s.survey(ctx, addresses)
@@ -163,9 +160,3 @@ var ErrChanged = errors.New("the surviving servers or their data have changed si
 
 // ErrImpossible indicates that the ensemble cannot be recovered or does not need to be.
 var ErrImpossible = errors.New("nothing was changed")
-
-// Recover performs the recovery, so that the ensemble continues with the survivors. The agreed argument is the fingerprint of the
-// report that the operator confirmed.
-func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
-	return s.run(ctx, recoverystep.Request{Agreed: agreed})
-}

@@ -13,7 +13,7 @@ import (
 // the keys that have every term in their name or description, and returns an error if no key does.
 func DescribeKeys(terms []string, stages []custom.Spec) (string, error) {
 	var all, found strings.Builder
-	if err := config.WriteHelpWithStages(&all, stages); err != nil || len(terms) == 0 {
+	if err := config.WriteHelp(&all, stages); err != nil || len(terms) == 0 {
 		return all.String(), err
 	}
 	const keyIndent, textIndent = "  ", "      "

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math"
 	"time"
-
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // Span formats a duration in the largest unit that gives a value of at least 2: 90 s, 4 min, 30 h, 12 days.
@@ -26,8 +24,3 @@ func spanOfSeconds(s int64) string { return Span(time.Duration(s) * time.Second)
 func spanOfHours(h float64) string {
 	return Span(time.Duration(min(h*float64(time.Hour), math.MaxInt64/2)))
 }
-
-// Size formats a number of bytes.
-//
-// Deprecated: use messages.FormatSize.
-func Size(bytes int64) string { return messages.FormatSize(bytes) }

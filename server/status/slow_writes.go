@@ -27,7 +27,7 @@ func (c *Collector) serveSlowWrites(_ context.Context, r *members.Request, respo
 	if err := r.Read(&by); err != nil {
 		return err
 	}
-	text, err := command.AnswerJSONTo(c.env, by, "slow_writes", nil)
+	text, err := command.AnswerJSON(c.env, by, "slow_writes", nil)
 	if err == nil {
 		_, err = response.Write(text)
 	}

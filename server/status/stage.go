@@ -89,7 +89,8 @@ func (c *Collector) stages() ([]Stage, map[string]stageDetails) {
 	board, now := custom.BoardOf(c.env.Runtime).All(), c.env.Runtime.Clock.WallMs()
 	for i := range c.env.Stages {
 		active := &c.env.Stages[i]
-		s, d := describeStage(&active.CustomStage), stageDetails{Settings: map[string]string{}}
+		s := describeStage(&active.Spec)
+		d := stageDetails{Settings: map[string]string{}}
 		for name, value := range active.SharedSettings() {
 			sum := sha256.Sum256([]byte(active.ID + "." + name + "=" + value))
 			d.Settings[name] = hex.EncodeToString(sum[:8])

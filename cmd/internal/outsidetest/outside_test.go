@@ -11,27 +11,30 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stagetest"
-	"github.com/troupekeeper/troupe/bench"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/scenario"
+	"github.com/troupekeeper/troupe/cmd"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
 // frozen rejects all writes below a path. It sets every field of a stage.
-var frozen = actors.CustomStage{
-	ID: "frozen", Help: "Nobody writes below a path.", Place: actors.BeforePrep,
-	Roles: []actors.Role{actors.RoleStandalone, actors.RoleLeader}, Class: actors.Rebuildable,
-	Policy: actors.Refuse, Limit: actors.StageLimit,
-	Keys: []actors.StageKey{
-		{Name: "path", Kind: actors.KeyPath, Default: "/frozen", Help: "Where nobody writes."},
-		{Name: "most", Kind: actors.KeyWhole, Default: "1", Min: 1, Max: 9, Help: "How many refusals are counted at a time."},
+var frozen = custom.Spec{
+	ID: "frozen", Help: "Nobody writes below a path.", Place: custom.BeforePrep,
+	Roles: []custom.Role{custom.RoleStandalone, custom.RoleLeader}, Class: engine.Rebuildable,
+	Policy: custom.Refuse, Limit: custom.DefaultLimit,
+	Keys: []custom.Key{
+		{Name: "path", Kind: custom.KeyPath, Default: "/frozen", Help: "Where nobody writes."},
+		{Name: "most", Kind: custom.KeyWhole, Default: "1", Min: 1, Max: 9, Help: "How many refusals are counted at a time."},
 	},
-	New: func(env *actors.CustomEnv) (actors.Stage, error) {
+	New: func(env *custom.Env) (custom.Stage, error) {
 		path, refused := env.Settings.Text("path"), env.Counter("refused")
-		return actors.StageFunc(func(batch []actors.Item) []actors.Item {
+		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
 			for i := range batch {
 				for _, c := range batch[i].Changes() {
 					if messages.HasPathPrefix(c.Path, path) {
@@ -77,7 +80,7 @@ func TestServer(t *testing.T) {
 	defer cancel()
 	e, err := server.Embed(ctx, server.EmbedOptions{
 		Keys:   map[string]string{"stage.frozen.path": "/ice"},
-		Stages: []actors.CustomStage{frozen},
+		Stages: []custom.Spec{frozen},
 		Change: func(_ int, o *server.Options) { o.Providers = append(o.Providers, badge{}) },
 	})
 	if err != nil {
@@ -111,14 +114,14 @@ func TestBench(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Stop()
-	cfg := bench.DefaultConfig()
+	cfg := load.DefaultConfig()
 	cfg.Servers = e.Addresses()
 	cfg.Sessions, cfg.Keys.Count = 1, 10
 	cfg.Warmup, cfg.Duration, cfg.Requests = 0, 0, 100
-	if err := bench.Prepare(ctx, cfg); err != nil {
+	if err := scenario.Prepare(ctx, cfg); err != nil {
 		t.Fatal(err)
 	}
-	result, err := bench.Run(ctx, cfg, bench.Read())
+	result, err := load.Run(ctx, cfg, scenario.Read())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +131,7 @@ func TestBench(t *testing.T) {
 }
 
 func TestProgram(t *testing.T) {
-	if code := server.Main([]string{"--set", "no pair"}, frozen); code != 2 {
+	if code := cmd.Main([]string{"serve", "--set", "no pair"}, frozen); code != 2 {
 		t.Errorf("exit code %d for a wrong argument, want 2", code)
 	}
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -106,7 +105,7 @@ func (i *initCommand) finishMigration(cmd *cobra.Command) error {
 		return err
 	}
 	if missing := len(s.Hosts) - len(configs); missing > 0 {
-		return fmt.Errorf("%s lacks the zoo.cfg of %s: copy each back to %[1]s/HOST", i.out, operate.Count(missing, "host"))
+		return fmt.Errorf("%s lacks the zoo.cfg of %s: copy each back to %[1]s/HOST", i.out, messages.Plural(missing, "host"))
 	}
 	b := &batch{dir: i.out}
 	for _, c := range configs {

@@ -196,21 +196,21 @@ func (r *result) spread() string {
 
 func (r *result) print(w io.Writer, dry bool) {
 	for _, m := range r.Members {
-		fmt.Fprintf(w, "server %d has %s", m.Member, operate.Count(m.Clients, "client"))
+		fmt.Fprintf(w, "server %d has %s", m.Member, messages.Plural(m.Clients, "client"))
 		if dry && !r.Even {
 			fmt.Fprintf(w, ", and would have %d", m.Planned)
 		}
 		fmt.Fprintln(w)
 	}
 	for _, reason := range slices.Sorted(maps.Keys(r.Skipped)) {
-		fmt.Fprintf(w, "skipped %s %s\n", operate.Count(r.Skipped[reason], "client"), cmp.Or(skipReasons[reason], messages.Printable(reason)))
+		fmt.Fprintf(w, "skipped %s %s\n", messages.Plural(r.Skipped[reason], "client"), cmp.Or(skipReasons[reason], messages.Printable(reason)))
 	}
 	switch {
 	case r.Even && r.Moved+r.Returned+len(r.Missing) == 0:
 		fmt.Fprintln(w, "the spread is even: no client needs to move")
 	case dry:
-		fmt.Fprintf(w, "would move %s\n", operate.Count(r.Moves, "client"))
+		fmt.Fprintf(w, "would move %s\n", messages.Plural(r.Moves, "client"))
 	default:
-		fmt.Fprintf(w, "moved %s; %d returned to a full member\n", operate.Count(r.Moved, "client"), r.Returned)
+		fmt.Fprintf(w, "moved %s; %d returned to a full member\n", messages.Plural(r.Moved, "client"), r.Returned)
 	}
 }

@@ -59,7 +59,7 @@ func TestSecureCLI(t *testing.T) {
 	}{
 		"flags":            {nil, []string{server, "--tls-trust-store", trust, "--tls-key-store", key, "whoami"}, "ip: 127.0.0.1"},
 		"variables":        {stores, []string{server, "whoami"}, "ip: 127.0.0.1"},
-		"profile":          {[]string{config}, []string{"--profile", "test", "whoami"}, "digest: bob"},
+		"profile":          {[]string{config}, []string{"--context", "test", "whoami"}, "digest: bob"},
 		"profiles":         {[]string{config}, []string{"--list-profiles"}, "test\n"},
 		"as zkCli":         {nil, []string{"-client-configuration", writeSecret(t, "client.cfg", zookeeper), server, "whoami"}, "ip: 127.0.0.1"},
 		"by its JVM":       {[]string{jvm}, []string{server, "whoami"}, "ip: 127.0.0.1"},
@@ -90,7 +90,7 @@ func TestCompletionOfCLI(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]string{
-		"cli --tls-tr": "--tls-trust-store\t", "cli --profile ": "prod\n", "bench read --profile ": "prod\n",
+		"cli --tls-tr": "--tls-trust-store\t", "cli --context ": "prod\n", "bench read --context ": "prod\n",
 		"cli --tls g": "get\t", "cli --server 127.0.0.1:0 get /": ":4\n",
 		"cli @p": "@prod\n", "cli --server 127.0.0.1:0 get -": "-s\t", "cli @prod help del": "delete\n", "cli --context=": "prod\n",
 	} {

@@ -19,24 +19,13 @@ var customBuild = Program{Manual: plain.Manual, Custom: true, Stages: []custom.S
 	},
 }}}
 
-func TestCommandLinesOfServerMain(t *testing.T) {
-	for line, want := range map[string]string{
-		"":                        "serve -- ",
-		"zoo.cfg":                 "serve -- zoo.cfg",
-		"-set a=b --set=c=d conf": "serve --set a=b --set c=d -- conf",
-		"--set a=b":               "serve --set a=b -- ",
-		"-help-config zoo.cfg":    "serve --help-config",
-		"--set a=b serve":         "--set a=b serve",
-		"serve zoo.cfg":           "serve zoo.cfg",
-		"stauts":                  "stauts",
-		"help":                    "help",
-		"--version":               "--version",
-	} {
-		if got := strings.Join(customBuild.withServe(customBuild.newRoot(), strings.Fields(line)), " "); got != want {
+func TestOnlyACustomBuildServesWithoutArguments(t *testing.T) {
+	for line, want := range map[string]string{"": "serve", "help": "help"} {
+		if got := strings.Join(customBuild.withDefaultCommand(strings.Fields(line)), " "); got != want {
 			t.Errorf("%q becomes %q, want %q", line, got, want)
 		}
 	}
-	if got := plain.withServe(plain.newRoot(), nil); len(got) > 0 {
+	if got := plain.withDefaultCommand(nil); len(got) > 0 {
 		t.Errorf("troupe without arguments runs %q, want the help", got)
 	}
 }

@@ -119,10 +119,3 @@ func TestEmptyValuesThatHaveAMeaning(t *testing.T) {
 		}
 	}
 }
-
-func TestEmptyConfigurationFileWithoutACommand(t *testing.T) {
-	root := inertRoot()
-	if r := cmdtest.RunWith(t, root, execute, customBuild.withServe(root, []string{"--set", "a=b", ""})...); codeOf(r.Err) != 2 {
-		t.Error(r)
-	}
-}

@@ -62,7 +62,15 @@ func (p Program) Run(args []string) int {
 	if p.Custom && len(args) > 0 && args[0] == "completion" {
 		root.Use = binaryName() // a completion script must be registered for the name that the user types
 	}
-	return exitWith(executeWithOutput(root, p.withServe(root, args)))
+	return exitWith(executeWithOutput(root, p.withDefaultCommand(args)))
+}
+
+// withDefaultCommand makes a custom build without arguments start a server.
+func (p Program) withDefaultCommand(args []string) []string {
+	if p.Custom && len(args) == 0 {
+		return []string{"serve"}
+	}
+	return args
 }
 
 const rootLong = `Troupe is a ZooKeeper-compatible coordination service built from actors. This program is its server, its

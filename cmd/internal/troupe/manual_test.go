@@ -27,56 +27,6 @@ func TestManualWordBudget(t *testing.T) {
 	}
 }
 
-// releasedTopics lists the topics and aliases that releases have had, by the page that they must lead to. Scripts, bookmarks and the
-// messages of older members use them.
-var releasedTopics = map[string]string{
-	"README":                 "index manual operating glossary words",
-	"backup-and-restore":     "node-history object-storage",
-	"benchmarking":           "benchmark load-testing find-rate start-at comparing replay record",
-	"built-in-stages":        "admission schema webhook",
-	"clickhouse":             "",
-	"clients":                "",
-	"command-line":           "shell lock-and-register",
-	"commands":               "",
-	"concepts":               "guarantees consistency failover leader-crash",
-	"configuration":          "",
-	"configuration-ensemble": "",
-	"configuration-ignored":  "",
-	"configuration-security": "",
-	"configuration-stages":   "",
-	"console":                "actors console-monitoring",
-	"custom-actors": "consumers-and-services durable-consumers stage-services stage-actors stages custom-stages " +
-		"stage-failures stage-rules stage-values",
-	"custom-builds":     "testing-stages",
-	"deployment":        "server-setup",
-	"differences":       "",
-	"disaster-recovery": "",
-	"formats":           "workloads",
-	"getting-started":   "",
-	"go-client":         "go-locks go-recipes go-queue go-testing",
-	"http-api":          "",
-	"kubernetes":        "containers docker helm",
-	"limits":            "",
-	"membership":        "",
-	"metrics":           "",
-	"migration":         "java-options moving",
-	"monitoring":        "client-limits",
-	"security":          "securing users",
-	"tls":               "kerberos",
-	"troubleshooting":   "",
-	"upgrading":         "rolling-upgrades upgrading-early-builds upgrading-from-0.1 upgrading-from-0.2 downgrade",
-}
-
-func TestReleasedTopicsResolve(t *testing.T) {
-	for topic, aliases := range releasedTopics {
-		for _, name := range strings.Fields(topic + " " + aliases) {
-			if page, _ := testManual.findPage(name); page.topic != topic {
-				t.Errorf("troupe help %s leads to the page %q, want %s", name, page.topic, topic)
-			}
-		}
-	}
-}
-
 func TestEachAliasHasOneSection(t *testing.T) {
 	owners := map[string]string{}
 	for _, p := range testManual.pages() {

@@ -109,7 +109,7 @@ func TestHostileServerOnTerminal(t *testing.T) {
 
 func TestOwnColorsReachTheTerminal(t *testing.T) {
 	t.Parallel()
-	if out := runOnTerminal(t, []string{"TERM=xterm"}, "help", "node-history"); !strings.Contains(out, "\x1b[0m") {
+	if out := runOnTerminal(t, []string{"TERM=xterm"}, "help", "object-storage"); !strings.Contains(out, "\x1b[0m") {
 		t.Errorf("the page has no colors: %.200q", out)
 	}
 }

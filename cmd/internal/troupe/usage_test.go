@@ -90,7 +90,7 @@ func TestFullOutput(t *testing.T) {
 	defer full.Close()
 	data := &dataFolder{t: t, dir: t.TempDir()}
 	data.fill()
-	lines := map[string]int{"log dump " + data.dir: 2, "snapshot dump " + data.dir: 2, "bench echo -n 100": 1, "help operating": 1}
+	lines := map[string]int{"log dump " + data.dir: 2, "snapshot dump " + data.dir: 2, "bench echo -n 100": 1, "help manual": 1}
 	for i, path := range commandPaths(plain.newRoot()) {
 		if *longFlag || i%8 == 0 {
 			lines[path+" --help"] = 1

@@ -202,7 +202,7 @@ func (s *saveRun) upload(ctx context.Context, cmd *cobra.Command, url string, in
 	if s.keys != nil {
 		fsys = s.keys.FS(fsys)
 	}
-	info, err := bucket.SaveEncryptedBackup(fsys, s.keys, url, in, in.total, func(next backup.Info) (err error) {
+	info, err := bucket.SaveBackup(fsys, s.keys, url, in, in.total, func(next backup.Info) (err error) {
 		s.saved = &next
 		replaces, err = s.checkObject(ctx, cmd, url)
 		return err

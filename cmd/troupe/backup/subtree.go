@@ -94,7 +94,7 @@ func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
 		verb = "would be added"
 	}
 	fmt.Fprintf(w, "Under %s, %s %s, %d changed and %d deleted.\n",
-		messages.Printable(s.Path), operate.Count(s.Added, "node"), verb, s.Changed, s.Deleted)
+		messages.Printable(s.Path), messages.Plural(s.Added, "node"), verb, s.Changed, s.Deleted)
 	writeMetadataOnly(w, s.Changed, s.Details)
 	if s.Kept > 0 {
 		fmt.Fprintf(w, "Ephemeral nodes, roots of users' subtrees and their ancestors are kept although the backup lacks them: %d.\n", s.Kept)

@@ -132,11 +132,6 @@ func isOpen(list []messages.ACL) bool {
 	return len(list) == 1 && list[0] == messages.WorldACL(messages.PermAll)[0]
 }
 
-// Size formats a number of bytes.
-//
-// Deprecated: use messages.FormatSize.
-func Size(bytes int64) string { return messages.FormatSize(bytes) }
-
 func zxidParts(z messages.Zxid) string { return fmt.Sprintf("%d/%d", z.Epoch(), z.Counter()) }
 
 // printDamage writes damage for a person who has to decide what to do.

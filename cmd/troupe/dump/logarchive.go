@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/backup/archive"
@@ -70,7 +70,7 @@ func checkArchive(ctx context.Context, fsys disk.FS, backups string, logs []stri
 		return false, fmt.Errorf("no archived log segments in %s", backups)
 	}
 	fmt.Fprintf(out, "%s read; troupe backup list shows which times they cover, and troupe backup inspect FILE verifies a backup\n",
-		operate.Count(read, "segment"))
+		messages.Plural(read, "segment"))
 	if !intact {
 		_, err = fmt.Fprintln(out, "the archived log is DAMAGED")
 		return false, err

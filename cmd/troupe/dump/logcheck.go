@@ -9,7 +9,6 @@ import (
 	"path"
 	"text/tabwriter"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -78,7 +77,7 @@ func checkLog(ctx context.Context, fsys disk.FS, place Place, style Style, out i
 	if all.count == 0 {
 		fmt.Fprintln(out, "no transactions")
 	} else {
-		fmt.Fprintf(out, "%s, %s\n", operate.Count(all.count, "transaction"), zxidRange(all.first, all.last))
+		fmt.Fprintf(out, "%s, %s\n", messages.Plural(all.count, "transaction"), zxidRange(all.first, all.last))
 	}
 	if s.found.damage == nil && place.File == "" {
 		if s.found.damage, err = checkStart(fsys, place, out); err != nil {

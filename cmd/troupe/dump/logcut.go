@@ -7,7 +7,6 @@ import (
 	"io"
 	"path"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -135,7 +134,7 @@ func tellLoss(ctx context.Context, o *CutOptions, place Place) error {
 		if len(later) > 1 {
 			names += " to " + path.Base(later[len(later)-1].Path)
 		}
-		fmt.Fprintf(o.Out, "  removed   %s: %s\n", operate.Count(len(later), "later segment"), names)
+		fmt.Fprintf(o.Out, "  removed   %s: %s\n", messages.Plural(len(later), "later segment"), names)
 	}
 	if zxid, name := newestSnapshot(o.FS, place); zxid > l.kept {
 		fmt.Fprintf(o.Out, "  note      if %s is intact, it preserves all transactions up to zxid %v (%s)\n",
@@ -152,7 +151,7 @@ func tellLoss(ctx context.Context, o *CutOptions, place Place) error {
 
 func (l *loss) print(out io.Writer, damage *disk.DamageError) {
 	if l.count > 0 {
-		fmt.Fprintf(out, "  removed   %s still readable, %s\n", operate.Count(l.count, "transaction"), zxidRange(l.first, l.last))
+		fmt.Fprintf(out, "  removed   %s still readable, %s\n", messages.Plural(l.count, "transaction"), zxidRange(l.first, l.last))
 	}
 	switch {
 	case damage != nil:

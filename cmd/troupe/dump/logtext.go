@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -24,7 +23,7 @@ func (w *textWriter) txn(t *Txn) error {
 	fmt.Fprintf(w, "%-11v %-7s %s  session %-18v %-15s", h.Zxid, zxidParts(h.Zxid), w.time(h.Time), h.Session, opName(h.Op, t.Body))
 	switch b := t.Body.(type) {
 	case *messages.MultiTxn:
-		fmt.Fprintf(w, " %s\n", operate.Count(len(b.Ops), "operation"))
+		fmt.Fprintf(w, " %s\n", messages.Plural(len(b.Ops), "operation"))
 		for _, op := range b.Ops {
 			if op.Body == nil { // a check; what it asked for isn't logged
 				fmt.Fprintf(w, "%s%s\n", indent, opName(op.Op, nil))
@@ -57,7 +56,7 @@ func opName(op messages.OpCode, body messages.TxnBody) string {
 func (w *textWriter) body(body messages.TxnBody, prefix string) {
 	switch b := body.(type) {
 	case *messages.CreateTxn:
-		details := []string{operate.Count(len(b.Data), "byte")}
+		details := []string{messages.Plural(len(b.Data), "byte")}
 		if o := owner(b.Owner); o != "" {
 			details = append(details, o)
 		}
@@ -69,7 +68,7 @@ func (w *textWriter) body(body messages.TxnBody, prefix string) {
 	case *messages.DeleteTxn:
 		w.details(b.Path)
 	case *messages.SetDataTxn:
-		w.details(b.Path, operate.Count(len(b.Data), "byte"), fmt.Sprintf("version %d", b.Version))
+		w.details(b.Path, messages.Plural(len(b.Data), "byte"), fmt.Sprintf("version %d", b.Version))
 		w.data(b.Data, prefix)
 	case *messages.SetACLTxn:
 		w.details(b.Path, "ACL "+acl(b.ACL), fmt.Sprintf("aversion %d", b.Version))
@@ -91,7 +90,7 @@ func (w *textWriter) closeSession(b *messages.CloseSessionTxn) {
 		fmt.Fprintln(w, " no ephemerals")
 		return
 	}
-	fmt.Fprintf(w, " %s\n", operate.Count(len(b.Paths), "ephemeral"))
+	fmt.Fprintf(w, " %s\n", messages.Plural(len(b.Paths), "ephemeral"))
 	for _, p := range b.Paths {
 		fmt.Fprintf(w, "%s%-15s %s\n", indent, "delete", shownPath(p))
 	}

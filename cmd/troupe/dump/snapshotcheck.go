@@ -7,7 +7,6 @@ import (
 	"io"
 	"path"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
@@ -111,7 +110,7 @@ func tellSnapshot(fsys disk.FS, t *tree.Tree, info snapshot.Info, style Style, o
 	}
 	zxid := messages.Zxid(info.Zxid)
 	_, err := fmt.Fprintf(out, "  %s  intact: zxid %v (%s), %s, %s, %s, %s on disk%s\n", path.Base(info.Path), zxid, zxidParts(zxid),
-		operate.Count(t.NodeCount()-1, "node"), operate.Count(t.SessionCount(), "session"),
-		operate.Count(t.EphemeralCount(), "ephemeral"), messages.FormatSize(info.FileBytes), written)
+		messages.Plural(t.NodeCount()-1, "node"), messages.Plural(t.SessionCount(), "session"),
+		messages.Plural(t.EphemeralCount(), "ephemeral"), messages.FormatSize(info.FileBytes), written)
 	return err
 }

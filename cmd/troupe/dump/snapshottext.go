@@ -6,7 +6,6 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -23,8 +22,8 @@ func (w *snapshotText) header(info snapshot.Info, h *tree.HeaderRecord) error {
 	fmt.Fprintf(w, "snapshot %s\n", info.Path)
 	fmt.Fprintf(w, "zxid %v (%s), database %016x, %s, %s\n", h.Zxid, zxidParts(h.Zxid), info.DatabaseID,
 		messages.FormatSize(info.FileBytes), compression)
-	fmt.Fprintf(w, "the header lists %s, %s and %s\n", operate.Count(int64(h.Nodes), "node"), operate.Count(int64(h.Sessions), "session"),
-		operate.Count(int64(h.ACLs), "ACL"))
+	fmt.Fprintf(w, "the header lists %s, %s and %s\n", messages.Plural(int64(h.Nodes), "node"), messages.Plural(int64(h.Sessions), "session"),
+		messages.Plural(int64(h.ACLs), "ACL"))
 	return w.failed()
 }
 
@@ -38,13 +37,13 @@ func (w *snapshotText) session(r *tree.SessionRecord) error {
 }
 
 func (w *snapshotText) acl(id uint32, use *aclUse) error {
-	fmt.Fprintf(w, "ACL %d  %s  used by %s\n", id, acl(use.list), operate.Count(use.nodes, "node"))
+	fmt.Fprintf(w, "ACL %d  %s  used by %s\n", id, acl(use.list), messages.Plural(use.nodes, "node"))
 	return w.failed()
 }
 
 func (w *snapshotText) node(n *shownNode) error {
 	fmt.Fprintf(w, "%s  %s, %d %s, version %d, cversion %d, aversion %d, czxid %v, mzxid %v, pzxid %v, created %s, changed %s",
-		shownPath(n.path), operate.Count(len(n.Data), "byte"), n.children, english.PluralWord(int(n.children), "child", "children"),
+		shownPath(n.path), messages.Plural(len(n.Data), "byte"), n.children, english.PluralWord(int(n.children), "child", "children"),
 		n.Version, n.cversion(), n.Aversion, n.Czxid, n.Mzxid, n.Pzxid, w.time(n.Ctime), w.time(n.Mtime))
 	switch {
 	case n.list == nil:
@@ -82,9 +81,9 @@ func (w *snapshotText) top(what string, list *topList) error {
 }
 
 func (w *snapshotText) summary(t *totals) error {
-	fmt.Fprintf(w, "total: %s (%s, %s, %d with TTL), %s of data, %s", operate.Count(t.nodes, "node"),
-		operate.Count(t.ephemerals, "ephemeral"), operate.Count(t.containers, "container"), t.ttls, messages.FormatSize(t.bytes),
-		operate.Count(t.sessions, "session"))
+	fmt.Fprintf(w, "total: %s (%s, %s, %d with TTL), %s of data, %s", messages.Plural(t.nodes, "node"),
+		messages.Plural(t.ephemerals, "ephemeral"), messages.Plural(t.containers, "container"), t.ttls, messages.FormatSize(t.bytes),
+		messages.Plural(t.sessions, "session"))
 	if !t.whole {
 		fmt.Fprint(w, "; counted up to the damage")
 	}

@@ -79,7 +79,7 @@ func NewUndelete() *cobra.Command {
 				return f.Print(cmd, &plan, func(w io.Writer) { printPlan(w, &plan) })
 			}
 			printPlan(cmd.ErrOrStderr(), &plan)
-			question := fmt.Sprintf("Restore %s at %s?", operate.Count(plan.Missing, "node"), messages.Printable(plan.As))
+			question := fmt.Sprintf("Restore %s at %s?", messages.Plural(plan.Missing, "node"), messages.Printable(plan.As))
 			if plan.Missing == 0 {
 				question = "Advance the sequence numbers?"
 			}
@@ -96,8 +96,8 @@ func NewUndelete() *cobra.Command {
 				printPlan(w, &done)
 				return
 			}
-			fmt.Fprintf(w, "Restored at %s: %s with %s of data.\n", messages.Printable(done.As), operate.Count(done.Put, "node"),
-				operate.Count(done.PutBytes, "byte"))
+			fmt.Fprintf(w, "Restored at %s: %s with %s of data.\n", messages.Printable(done.As), messages.Plural(done.Put, "node"),
+				messages.Plural(done.PutBytes, "byte"))
 		})
 	}
 	return cmd
@@ -141,23 +141,23 @@ func printPlan(w io.Writer, u *admin.Undeletion) {
 			by = "session " + u.Session
 		}
 		fmt.Fprintf(w, "%s was deleted at %s by %s: %s in total.\n", messages.Printable(u.Path), formatTime(u.DeletedMs), by,
-			operate.Count(u.Nodes, "node"))
+			messages.Plural(u.Nodes, "node"))
 	} else {
-		fmt.Fprintf(w, "%s had %s in total at %s.\n", messages.Printable(u.Path), operate.Count(u.Nodes, "node"), u.AtZxid)
+		fmt.Fprintf(w, "%s had %s in total at %s.\n", messages.Printable(u.Path), messages.Plural(u.Nodes, "node"), u.AtZxid)
 	}
 	if u.Existing > 0 {
 		fmt.Fprintf(w, "Already present at %s and left unchanged: %s.\n", messages.Printable(u.As),
-			operate.Count(u.Existing, "node"))
+			messages.Plural(u.Existing, "node"))
 	}
 	if u.Behind > 0 {
 		fmt.Fprintf(w, "Sequence counters will be advanced on %s, so that the numbers of deleted nodes are not "+
-			"reused.\n", operate.Count(u.Behind, "node"))
+			"reused.\n", messages.Plural(u.Behind, "node"))
 	}
 	if u.Missing == 0 {
 		fmt.Fprintln(w, "Nothing is missing.")
 		return
 	}
-	fmt.Fprintf(w, "Missing: %s with %s of data:\n", operate.Count(u.Missing, "node"), operate.Count(u.Bytes, "byte"))
+	fmt.Fprintf(w, "Missing: %s with %s of data:\n", messages.Plural(u.Missing, "node"), messages.Plural(u.Bytes, "byte"))
 	for _, path := range u.Examples {
 		fmt.Fprintln(w, " ", messages.Printable(path))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/compare"
 )
@@ -164,7 +165,7 @@ func (c *compareRun) walk(ctx context.Context) error {
 	saveErr := c.saveCheckpoint()
 	if errors.Is(err, compare.ErrLimit) {
 		c.summary(&p, false)
-		c.notify("stopped at the --limit of %s; use --limit 0 to find all%s", operate.Count(p.Differences, "difference"), c.resumeHint(saveErr))
+		c.notify("stopped at the --limit of %s; use --limit 0 to find all%s", messages.Plural(p.Differences, "difference"), c.resumeHint(saveErr))
 		return outcome(&p)
 	}
 	if c.outputErr != nil { // the pipe was closed, or the disk is full
@@ -172,10 +173,10 @@ func (c *compareRun) walk(ctx context.Context) error {
 	}
 	c.summary(&p, false)
 	if ctx.Err() != nil {
-		c.notify("interrupted after %s, about %.0f%%%s", operate.Count(p.Nodes, "node"), 100*p.Done, c.resumeHint(saveErr))
+		c.notify("interrupted after %s, about %.0f%%%s", messages.Plural(p.Nodes, "node"), 100*p.Done, c.resumeHint(saveErr))
 		return operate.Interrupted
 	}
-	return c.unfinished(fmt.Errorf("%w; stopped after %s%s", err, operate.Count(p.Nodes, "node"), c.resumeHint(saveErr)))
+	return c.unfinished(fmt.Errorf("%w; stopped after %s%s", err, messages.Plural(p.Nodes, "node"), c.resumeHint(saveErr)))
 }
 
 func outcome(p *compare.Progress) error {

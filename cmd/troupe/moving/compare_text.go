@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/compare"
 )
@@ -95,8 +94,8 @@ func (c *compareRun) progress(p compare.Progress) {
 		rest := time.Duration(float64(p.Took) * (1 - p.Done) / now)
 		left = fmt.Sprintf(", about %v left", rest.Round(time.Second))
 	}
-	c.terminal.Show("%s compared, about %.0f%%%s; %s", operate.Count(p.Nodes, "node"), 100*p.Done, left,
-		operate.Count(p.Differences, "difference"))
+	c.terminal.Show("%s compared, about %.0f%%%s; %s", messages.Plural(p.Nodes, "node"), 100*p.Done, left,
+		messages.Plural(p.Differences, "difference"))
 }
 
 // summaryJSON is the last line of --json output.
@@ -127,22 +126,22 @@ func writeSummary(w io.Writer, p *compare.Progress, complete bool) {
 	}
 	switch {
 	case p.Different > 0:
-		fmt.Fprintf(w, "Different: %d of %s%s, in %v: %s\n", p.Different, operate.Count(p.Nodes, "node"), so, took, countsByField(p))
+		fmt.Fprintf(w, "Different: %d of %s%s, in %v: %s\n", p.Different, messages.Plural(p.Nodes, "node"), so, took, countsByField(p))
 	case p.Changing+p.Unreadable > 0:
-		fmt.Fprintf(w, "Identical where comparable%s: %s, in %v\n", so, operate.Count(p.Nodes, "node"), took)
+		fmt.Fprintf(w, "Identical where comparable%s: %s, in %v\n", so, messages.Plural(p.Nodes, "node"), took)
 	default:
-		fmt.Fprintf(w, "Identical%s: %s, in %v\n", so, operate.Count(p.Nodes, "node"), took)
+		fmt.Fprintf(w, "Identical%s: %s, in %v\n", so, messages.Plural(p.Nodes, "node"), took)
 	}
 	if p.Changing > 0 {
-		fmt.Fprintf(w, "Still changing: %s; compare again when there is less traffic\n", operate.Count(p.Changing, "node"))
+		fmt.Fprintf(w, "Still changing: %s; compare again when there is less traffic\n", messages.Plural(p.Changing, "node"))
 	}
 	if p.Unreadable > 0 {
 		fmt.Fprintf(w, "Unreadable: %s; their data and descendants were not compared. Use --auth-file to authenticate\n",
-			operate.Count(p.Unreadable, "node"))
+			messages.Plural(p.Unreadable, "node"))
 	}
 	if p.HiddenACLs > 0 {
 		fmt.Fprintf(w, "ACL password hashes hidden from you: %s; only users and permissions were compared in those ACLs\n",
-			operate.Count(p.HiddenACLs, "node"))
+			messages.Plural(p.HiddenACLs, "node"))
 	}
 	if isClientCopy(p) {
 		fmt.Fprintln(w, "If a client made this copy, use --only data,acl to skip the fields that a client cannot copy")

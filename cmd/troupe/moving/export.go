@@ -209,7 +209,7 @@ func (e *exportRun) once(ctx context.Context) (*exported, error) {
 	options := func(phase string) zookeeper.WriteOptions {
 		return zookeeper.WriteOptions{Release: e.release, Report: &d.report, Progress: func(nodes int) {
 			e.pace.rest(ctx)
-			e.line.Show("%s: %d of %s", phase, nodes, operate.Count(total, "node"))
+			e.line.Show("%s: %d of %s", phase, nodes, messages.Plural(total, "node"))
 		}}
 	}
 	if !e.force {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
@@ -51,7 +50,7 @@ func (d *exported) fill(e *exportRun, s state) {
 	d.sizes(e.release)
 	if r.Strangers > 0 {
 		d.warn("%d of %s will expire and lose their ephemeral nodes because ZooKeeper will not accept their passwords. Sessions opened after "+
-			"you set session.passwords=zookeeper survive an export", r.Strangers, operate.Count(r.Sessions, "session"))
+			"you set session.passwords=zookeeper survive an export", r.Strangers, messages.Plural(r.Sessions, "session"))
 	}
 }
 
@@ -126,7 +125,7 @@ func (d *exported) next(w io.Writer) {
 
 // writeLine prints a one-line summary for a repeated export.
 func (d *exported) writeLine(w io.Writer) {
-	fmt.Fprintf(w, "%s exported up to transaction %s: %s, %s\n", now(), d.Zxid, operate.Count(d.Nodes, "node"), messages.FormatSize(d.Bytes))
+	fmt.Fprintf(w, "%s exported up to transaction %s: %s, %s\n", now(), d.Zxid, messages.Plural(d.Nodes, "node"), messages.FormatSize(d.Bytes))
 }
 
 // pace limits a periodic export to a 50% duty cycle, because the same machine may be serving clients.

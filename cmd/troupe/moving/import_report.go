@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server"
@@ -107,7 +106,7 @@ func (r *importReport) write(w io.Writer, i *importRun) {
 	}
 	row("from", "%s", by)
 	row("nodes", "%d: %d ephemeral, %s, %d with a TTL; %s of paths and data", r.Nodes, r.Ephemerals,
-		operate.Count(r.Containers, "container"), r.TTLNodes, messages.FormatSize(r.DataBytes))
+		messages.Plural(r.Containers, "container"), r.TTLNodes, messages.FormatSize(r.DataBytes))
 	if r.Largest.Bytes > 0 {
 		row("largest", "%s, %s", r.Largest.Path, messages.FormatSize(int64(r.Largest.Bytes)))
 	}
@@ -115,8 +114,8 @@ func (r *importReport) write(w io.Writer, i *importRun) {
 	if r.Snapshot != "" {
 		row("snapshot", "%s", r.Snapshot)
 	}
-	row("log", "%s, %s; %s verified", operate.Count(r.Logs, "file"), operate.Count(r.Replayed, "transaction"),
-		operate.Count(r.Checked, "digest"))
+	row("log", "%s, %s; %s verified", messages.Plural(r.Logs, "file"), messages.Plural(r.Replayed, "transaction"),
+		messages.Plural(r.Checked, "digest"))
 	row("digest", "%s (equal on members with the same data)", r.Digest)
 	row("time", "%.1f s", r.Seconds)
 	for _, part := range []struct {

@@ -136,14 +136,14 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	}
 	add("up", "%s, %s for %s", seconds(f.UptimeSeconds), f.State, seconds(f.StateSeconds))
 	add("zxid", "%s", f.Zxid)
-	add("data", "%s, %s; %s, %s", operate.Count(f.Znodes, "znode"), messages.FormatSize(f.DataBytes),
-		operate.Count(f.Ephemerals, "ephemeral"), operate.Count(f.Sessions, "session"))
+	add("data", "%s, %s; %s, %s", messages.Plural(f.Znodes, "znode"), messages.FormatSize(f.DataBytes),
+		messages.Plural(f.Ephemerals, "ephemeral"), messages.Plural(f.Sessions, "session"))
 	watches := "? watches"
 	if f.Watches != nil {
-		watches = operate.Count(*f.Watches, "watch")
+		watches = messages.Plural(*f.Watches, "watch")
 	}
-	add("clients", "%s, %s, %s", operate.Count(f.Connections, "connection"), watches,
-		operate.Count(f.OutstandingRequests, "outstanding request"))
+	add("clients", "%s, %s, %s", messages.Plural(f.Connections, "connection"), watches,
+		messages.Plural(f.OutstandingRequests, "outstanding request"))
 	writes, reads := f.Load.Writes, f.Load.Reads
 	add("load", "%s · %s", rate("writes", writes.PerSecond, writes.P99Millis), rate("reads", reads.PerSecond, reads.P99Millis))
 	for _, d := range f.Disks {

@@ -12,11 +12,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Variable is the name of an environment variable that has no effect.
-//
-// Deprecated: The fixtures are embedded in this package.
-const Variable = "ZOOKEEPER_FIXTURES"
-
 //go:embed testdata/*.zst
 var fixtures embed.FS
 

@@ -135,16 +135,6 @@ func (z *Authorizer) Wrap(need Role, next http.Handler) http.Handler {
 	return z.wrap(Rule{Need: need, Exempt: Everyone}, next)
 }
 
-// WrapAlways restricts a handler to callers with the given role, with the exemption OwnerOfOpenRoot.
-func (z *Authorizer) WrapAlways(need Role, next http.Handler) http.Handler {
-	return z.wrap(Rule{Need: need, Exempt: OwnerOfOpenRoot, Data: need == Admin}, next)
-}
-
-// WrapRemote restricts a handler to callers with the given role, with the exemption Owner.
-func (z *Authorizer) WrapRemote(need Role, next http.Handler) http.Handler {
-	return z.wrap(Rule{Need: need, Exempt: Owner}, next)
-}
-
 func (z *Authorizer) wrap(rule Rule, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r, rejection := z.Authorize(r, rule)

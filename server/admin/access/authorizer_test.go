@@ -80,11 +80,11 @@ func (s *setup) ask(t *testing.T, from, at string, headers ...string) int {
 		r.Header.Add(headers[i], headers[i+1])
 	}
 	w := httptest.NewRecorder()
-	wrap := s.authorizer.Wrap
+	rule := Rule{Need: s.need, Exempt: Everyone}
 	if s.always {
-		wrap = s.authorizer.WrapAlways
+		rule = Rule{Need: s.need, Exempt: OwnerOfOpenRoot, Data: s.need == Admin}
 	}
-	wrap(s.need, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	s.authorizer.wrap(rule, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if c := CallerOf(r.Context()); len(c.IDs) == 0 || c.Address == "" {
 			t.Errorf("the handler doesn't know who asks: %+v", c)
 		}

@@ -214,7 +214,7 @@ func httpAnswer(t *testing.T, env *Environment, target string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body, err := AnswerJSON(env, name, values)
+	body, err := AnswerJSON(env, Operator{}, name, values)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,14 +64,9 @@ func wordArguments(word string, argument []byte) url.Values {
 	return url.Values{traceMaskArgument: {strconv.FormatInt(mask, 10)}}
 }
 
-// AnswerJSON runs the HTTP command with the given name for an anonymous caller.
-func AnswerJSON(env *Environment, name string, args url.Values) ([]byte, error) {
-	return AnswerJSONTo(env, Operator{}, name, args)
-}
-
-// AnswerJSONTo runs the HTTP command with the given name. It returns an error only if encoding the response fails. Errors of the
+// AnswerJSON runs the HTTP command with the given name. It returns an error only if encoding the response fails. Errors of the
 // command itself are reported in the response.
-func AnswerJSONTo(env *Environment, by Operator, name string, args url.Values) ([]byte, error) {
+func AnswerJSON(env *Environment, by Operator, name string, args url.Values) ([]byte, error) {
 	cmd, ok := byName[name]
 	if !ok {
 		return formatJSON(name, nil, "Unknown command: "+name)

@@ -26,7 +26,7 @@ func TestWatchedPathsForgeNothing(t *testing.T) {
 		if want := `/a\x1b[31m\n/app/leader\n\t0x1234\u009b\u202e`; strings.Count(text, "\n") != 3 || !strings.Contains(text, want) {
 			t.Errorf("%s: %q", word, text)
 		}
-		body, err := AnswerJSON(env, word, nil)
+		body, err := AnswerJSON(env, Operator{}, word, nil)
 		if err != nil || strings.ContainsAny(string(body), "\x1b\u009b\u202e") {
 			t.Errorf("%s over HTTP: %q (%v)", word, body, err)
 		}

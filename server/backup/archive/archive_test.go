@@ -201,7 +201,7 @@ func TestMissingLogIsNoticed(t *testing.T) {
 	p.backup() // a new backup makes states after the gap available again
 	p.check(alone, p.tree().LastZxid(), p.tree().LastZxid())
 	// One finished segment is missing, and the unfinished one is removed too.
-	removed, err := RemoveLog(p.fs, backups, p.tree().LastZxid())
+	removed, err := Place{FS: p.fs, Backups: backups}.RemoveLog(p.tree().LastZxid())
 	if left, _ := txnlog.ListSegments(p.fs, logDir(backups, 1)); err != nil || removed != len(segments) || len(left) > 0 {
 		t.Errorf("removed %d of %d: %v", removed, len(segments), err)
 	}

@@ -209,11 +209,6 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	return true, err
 }
 
-// RemoveLog is Place.RemoveLog for a directory that only one ensemble uses.
-func RemoveLog(fsys disk.FS, backups string, upto messages.Zxid) (removed int, err error) {
-	return Place{FS: fsys, Backups: backups}.RemoveLog(upto)
-}
-
 // RemoveLog removes archived log segments that end at or before upto, the zxid of the oldest remaining backup. It keeps the files of
 // other ensembles and of abandoned branches.
 func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {

@@ -80,7 +80,6 @@ var exposures = map[string]func(x exposure){
 	"Item.Identities": func(x exposure) { x.use(x.item.Identities()) },
 	"Item.Principals": func(x exposure) { x.use(x.item.Principals()) },
 	"Item.Request":    func(x exposure) { x.use(x.item.Request()) },
-	"Item.Subtrees":   func(x exposure) { x.use(x.item.Subtrees()) },
 	"Item.Txn":        func(x exposure) { x.use(x.item.Txn()) },
 	"Item.Values": func(x exposure) {
 		if x.env.ID == "values" {
@@ -190,7 +189,7 @@ func exposeEverywhere(t *testing.T, name string, edit func(reflect.Value)) (seen
 				if item := &batch[i]; strings.HasPrefix(name, "Item.") || item.Path() == "/x/a" { // excludes the stages' own requests
 					seen = append(seen, dump(item.Changes())) // a stage may see its own edits there
 					expose(env, item)
-					seen = append(seen, dump([]any{item.Subtrees(), item.Principals()}))
+					seen = append(seen, dump(item.Principals()))
 				}
 			}
 			return batch

@@ -166,13 +166,13 @@ func TestSubtreesThatAStageCannotCheck(t *testing.T) {
 	}
 
 	s := keeperServer(t, custom.Spec{Place: custom.BeforeRequest, Subtrees: true}, func(i *custom.Item) bool {
-		return slices.Contains(i.Subtrees(), "/app")
+		return slices.ContainsFunc(i.Accesses(), func(a custom.Access) bool { return a.Path == "/app" && a.Scope == custom.ScopeSubtree })
 	})
 	if !listing.succeeds(s) || !removal.succeeds(s) {
 		t.Error("a stage that declares Subtrees still limits requests")
 	}
 	if writeOf(messages.OpRemoveRecursive, "/app").inMulti().succeeds(s) {
-		t.Error("Item.Subtrees lacks the root of a removal")
+		t.Error("Item.Accesses lacks the root of a removal")
 	}
 }
 

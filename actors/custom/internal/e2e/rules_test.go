@@ -47,19 +47,10 @@ func hidePath(_ *custom.Env, item *custom.Item) {
 	}
 }
 
-func hideSubtrees(env *custom.Env, item *custom.Item) {
-	hidePath(env, item)
-	for _, root := range item.Subtrees() {
-		if messages.HasPathPrefix("/hidden", root) || messages.HasPathPrefix(root, "/hidden") {
-			item.Reject(messages.ErrNoAuth, "/hidden cannot be read")
-		}
-	}
-}
-
 func TestReadRulesHaveNoHoles(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
-	for name, check := range map[string]func(*custom.Env, *custom.Item){"Accesses": hideAccesses, "Subtrees": hideSubtrees, "Path": hidePath} {
+	for name, check := range map[string]func(*custom.Env, *custom.Item){"Accesses": hideAccesses, "Path": hidePath} {
 		for _, declared := range slices.Compact([]bool{false, name != "Path"}) {
 			t.Run(fmt.Sprint(name, "/", declared), func(t *testing.T) {
 				spec := ruleAt(custom.BeforeRequest, "/hidden", check)
@@ -255,61 +246,6 @@ func TestViewsFollowTheWrites(t *testing.T) {
 		if s.Settle(); seen != len(want)-1 {
 			t.Errorf("seed %d: the stage received %d writes", seed, seen)
 		}
-	}
-}
-
-func TestRepeatedMarksRevalidatedWrites(t *testing.T) {
-	var seen []string
-	s := stagetest.New(t, stagetest.Options{}, ruleAt(custom.BeforeProposal, "/", func(_ *custom.Env, item *custom.Item) {
-		if item.Op() == messages.OpMulti {
-			seen = append(seen, fmt.Sprint(item.Path(), " ", item.Repeated()))
-		}
-		if item.Path() == "/no" {
-			item.Reject(messages.ErrNoAuth, "")
-		}
-	}))
-	c := s.Connect()
-	for _, path := range []string{"/no", "/yes"} {
-		c.Ask(messages.OpMulti, jute.AppendMulti(nil, []jute.MultiOp{stagetest.CreateOp(path, "")}))
-	}
-	if s.Settle(); !slices.Equal(seen, []string{"/no false", "/yes false", "/yes true"}) {
-		t.Errorf("the stage received %q", seen)
-	}
-}
-
-func TestRepeatedMarksItemsAfterAPanic(t *testing.T) {
-	var repeated []bool
-	s := stagetest.New(t, stagetest.Options{}, ruleAt(custom.BeforePrep, "/app", func(_ *custom.Env, item *custom.Item) {
-		if item.Path() == "/app/poison" {
-			panic("poison")
-		}
-		repeated = append(repeated, item.Repeated())
-	}))
-	c := s.Connect()
-	for _, path := range []string{"/app", "/app/poison"} {
-		c.Ask(messages.OpCreate, (&jute.CreateRequest{Path: path, ACL: messages.WorldACL(messages.PermAll)}).Append(nil, messages.OpCreate))
-	}
-	if s.Pass(time.Second); len(repeated) < 2 || repeated[0] || slices.Contains(repeated[1:], false) {
-		t.Errorf("Repeated returned %v", repeated)
-	}
-}
-
-func TestRepeatedMarksResubmittedWrites(t *testing.T) {
-	var seen []bool
-	e := stagetest.NewEnsemble(t, stagetest.Options{}, ruleAt(custom.BeforePrep, "/n", func(_ *custom.Env, item *custom.Item) {
-		if item.Path() == "/n" {
-			seen = append(seen, item.Repeated())
-		}
-	}))
-	next := e.Followers()[0]
-	c := next.Connect()
-	e.Leader().PauseStage("rule")
-	c.Ask(messages.OpMulti, jute.AppendMulti(nil, []jute.MultiOp{stagetest.CreateOp("/n", "")}))
-	next.Settle()
-	e.TransferLeadership(next)
-	e.Await("the write has a reply", func() bool { return len(c.Take()) > 0 })
-	if !slices.Equal(seen, []bool{true}) {
-		t.Errorf("Repeated on the new leader: %v", seen)
 	}
 }
 

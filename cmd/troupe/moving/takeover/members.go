@@ -153,7 +153,7 @@ func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
 	}
 	if len(list) < len(reported) {
 		return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper lists %s, but ZooKeeper reports %d: list all of them, because an omitted "+
-			"member would keep running", operate.Count(len(list), "member"), len(reported))}
+			"member would keep running", messages.Plural(len(list), "member"), len(reported))}
 	}
 	return list, nil
 }

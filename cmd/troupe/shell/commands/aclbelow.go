@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
@@ -50,14 +49,14 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 		if err := list.End(); err != nil {
 			return err
 		}
-		return env.printNote(fmt.Sprintf("nothing was changed; would change %d of %s", total-r.Same, operate.Count(total, "node")))
+		return env.printNote(fmt.Sprintf("nothing was changed; would change %d of %s", total-r.Same, messages.Plural(total, "node")))
 	}
 	if out {
 		if err := env.insist(a, errLocksOut); err != nil {
 			return err
 		}
 	}
-	doing := fmt.Sprintf("change the ACL of %s at and below %s", operate.Count(total, "node"), path)
+	doing := fmt.Sprintf("change the ACL of %s at and below %s", messages.Plural(total, "node"), path)
 	if err := env.Consent(Change{Place: path, Doing: doing, Nodes: int(total), Recursive: true, Forced: a.has("f")}); err != nil {
 		return err
 	}

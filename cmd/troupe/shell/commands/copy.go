@@ -9,7 +9,6 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -118,7 +117,7 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	if t.a.has("dry-run") {
 		return env.printNote(fmt.Sprintf("then delete %s%s", source, held))
 	}
-	doing := fmt.Sprintf("move %s from %s to %s%s", operate.Count(p.Added+p.Same+p.Changed, "node"), source, place, held)
+	doing := fmt.Sprintf("move %s from %s to %s%s", messages.Plural(p.Added+p.Same+p.Changed, "node"), source, place, held)
 	change := Change{Place: source, Doing: doing, Nodes: consentCount(p.Added, p.Ephemerals), Deletes: true, Forced: t.a.has("f")}
 	if err := env.Consent(change); err != nil {
 		return err
@@ -146,13 +145,13 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 		return fmt.Errorf("%w. Nothing was deleted: the source and the copy both exist", err)
 	case errors.Is(err, subtree.ErrSinceChanged), errors.Is(err, subtree.ErrConsumed):
 		return fmt.Errorf("%w. Deleted %d of %s at %s; their copies are at %s. Compare the remaining nodes with diff -r",
-			err, d.Deleted, operate.Count(d.Nodes, "node"), source, place)
+			err, d.Deleted, messages.Plural(d.Nodes, "node"), source, place)
 	case err != nil:
 		return interrupted(err, "the copy at %s is complete; deleted %d of %s at %s. Repeat the command with -skip to delete the rest",
-			place, d.Deleted, operate.Count(d.Nodes, "node"), source)
+			place, d.Deleted, messages.Plural(d.Nodes, "node"), source)
 	}
 	return env.Show(movedTree{source, place, d.Deleted}, func() {
-		env.printf("%s: %s moved from %s\n", messages.OneLine(place), operate.Count(d.Deleted, "node"), messages.OneLine(source))
+		env.printf("%s: %s moved from %s\n", messages.OneLine(place), messages.Plural(d.Deleted, "node"), messages.OneLine(source))
 	})
 }
 

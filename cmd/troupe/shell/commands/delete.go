@@ -8,7 +8,6 @@ import (
 	"os"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -100,7 +99,7 @@ func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) e
 		return err
 	}
 	return env.Show(deletedJSON{a.rest[0], int(deleted)}, func() {
-		env.printf("%s: %s deleted\n", messages.OneLine(a.rest[0]), operate.Count(deleted, "node"))
+		env.printf("%s: %s deleted\n", messages.OneLine(a.rest[0]), messages.Plural(deleted, "node"))
 	})
 }
 
@@ -114,7 +113,7 @@ func (m measuredTree) watched() string {
 	if m.Watches == nil {
 		return "watches are unknown (pass --admin host:port to see them)"
 	}
-	return operate.Count(*m.Watches, "watch") + " on the node itself"
+	return messages.Plural(*m.Watches, "watch") + " on the node itself"
 }
 
 // Rows implements Tabular.
@@ -154,7 +153,7 @@ func (env *Env) deleteSaved(ctx context.Context, a Arguments, p subtree.Place, p
 	err := onlyCopy(file).Write(ctx, func(w io.Writer) error {
 		r, err := env.export(ctx, p, w)
 		if err == nil && r.Denied > 0 {
-			err = fmt.Errorf("%s cannot be read, and so cannot be exported", operate.Count(r.Denied, "node"))
+			err = fmt.Errorf("%s cannot be read, and so cannot be exported", messages.Plural(r.Denied, "node"))
 		}
 		if err == nil && r.Masked > 0 && !a.has("f") {
 			err = fmt.Errorf("%w. Pass -f to delete them anyway", maskedError(r))

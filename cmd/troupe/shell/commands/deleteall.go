@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -52,7 +51,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	}
 	nodes := deletable(ctx, c, path, u.Total.Nodes)
 	change := Change{
-		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", operate.Count(nodes, "node"), a.rest[0]),
+		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", messages.Plural(nodes, "node"), a.rest[0]),
 		Nodes: int(nodes), Deletes: true, Forced: a.has("f"),
 	}
 	if err := env.Consent(change); err != nil {
@@ -73,7 +72,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 		if !env.readable() {
 			return
 		}
-		env.printf("Deleted %s.\n", operate.Count(n, "node"))
+		env.printf("Deleted %s.\n", messages.Plural(n, "node"))
 		if n > 0 && path == a.rest[0] { // undelete does not reach other contexts
 			env.printf("On a Troupe server, you can undo this with: %s\n", undo)
 		}

@@ -11,7 +11,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -208,12 +207,12 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 		}
 		return "+" + size(n)
 	}
-	env.printf("%s: %s in %s", messages.OneLine(d.Path), size(d.Bytes), operate.Count(d.Nodes, "node"))
+	env.printf("%s: %s in %s", messages.OneLine(d.Path), size(d.Bytes), messages.Plural(d.Nodes, "node"))
 	if d.Grown != nil {
 		env.printf(", %s and %s nodes since the backup", grown(d.Grown.Bytes), signed(d.Grown.Nodes))
 	}
 	if d.Denied > 0 {
-		env.printf(", excluding %s without read permission", operate.Count(d.Denied, "subtree"))
+		env.printf(", excluding %s without read permission", messages.Plural(d.Denied, "subtree"))
 	}
 	env.printf("\n\n")
 	var largest, widest []*yaml.Node

@@ -8,7 +8,6 @@ import (
 	"io"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/subtree"
 	"github.com/troupekeeper/troupe/server/userfile"
@@ -52,11 +51,11 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 			return err
 		}
 		err = env.Show(r, func() {
-			env.printf("exported %s to %s: %s with %s\n", path, file, operate.Count(r.Nodes, "node"), messages.FormatSize(r.Bytes))
+			env.printf("exported %s to %s: %s with %s\n", path, file, messages.Plural(r.Nodes, "node"), messages.FormatSize(r.Bytes))
 		})
 	}
 	if err == nil && r.Denied > 0 {
-		err = fmt.Errorf("%s could not be read; the export omits them and their descendants", operate.Count(r.Denied, "node"))
+		err = fmt.Errorf("%s could not be read; the export omits them and their descendants", messages.Plural(r.Denied, "node"))
 	}
 	if err == nil && r.Masked > 0 {
 		err = maskedError(r)
@@ -68,7 +67,7 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 // exported node: if the node has been deleted and recreated, or is in another ensemble, the previous file may be the only copy.
 func checkSuperseded(ctx context.Context, previous io.Reader, p subtree.Place, r subtree.Exported) error {
 	if r.Denied > 0 {
-		return fmt.Errorf("the new export is incomplete, because %s could not be read", operate.Count(r.Denied, "node"))
+		return fmt.Errorf("the new export is incomplete, because %s could not be read", messages.Plural(r.Denied, "node"))
 	}
 	var head, root struct {
 		Source string `json:"source"`

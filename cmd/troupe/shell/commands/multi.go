@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
@@ -41,7 +40,7 @@ func runMulti(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
-	change := Change{Doing: "apply " + operate.Count(len(ops), "operation"), Forced: a.has("f")}
+	change := Change{Doing: "apply " + messages.Plural(len(ops), "operation"), Forced: a.has("f")}
 	for _, op := range ops {
 		if change.Deletes = change.Deletes || op.Op == messages.OpDelete; op.Op != messages.OpCheck {
 			change.Nodes++

@@ -9,7 +9,6 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -79,7 +78,7 @@ func (n *nodeReporter) err(text string) error {
 
 // are is like operate.Count, but appends "is" or "are", as in "2 nodes are".
 func are(n int64, noun string) string {
-	return operate.Count(n, noun) + english.PluralWord(int(n), " is", " are")
+	return messages.Plural(n, noun) + english.PluralWord(int(n), " is", " are")
 }
 
 // listChange prints one node of a preview in the style of diff: + is created, ~ is changed and - is deleted.
@@ -110,7 +109,7 @@ func interrupted(err error, format string, args ...any) error {
 
 // describeMeasured describes the size of a subtree.
 func describeMeasured(m *subtree.Measured) string {
-	text := operate.Count(m.Nodes, "node") + " with " + messages.FormatSize(m.Bytes)
+	text := messages.Plural(m.Nodes, "node") + " with " + messages.FormatSize(m.Bytes)
 	if m.Ephemerals > 0 {
 		text += ", including " + describeHeld(m)
 	}
@@ -131,6 +130,6 @@ func describeHeld(m *subtree.Measured) string {
 	if m.Ephemerals == 0 {
 		return "no ephemerals"
 	}
-	return fmt.Sprintf("%s of %s (%s)", operate.Count(m.Ephemerals, "live ephemeral"), operate.Count(len(m.Holders), "session"),
+	return fmt.Sprintf("%s of %s (%s)", messages.Plural(m.Ephemerals, "live ephemeral"), messages.Plural(len(m.Holders), "session"),
 		messages.OneLine(m.Holders[0].Example))
 }

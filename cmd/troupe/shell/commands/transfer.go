@@ -13,7 +13,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/internal/admincall"
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -211,7 +210,7 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 			t.hintACL("; use -acl to give all new nodes an ACL that does, and setAcl -R to change it later"))
 	}
 	if err != nil {
-		return r, interrupted(err, "%d of %s written", r.Added+r.Changed+r.Deleted, operate.Count(total, "node"))
+		return r, interrupted(err, "%d of %s written", r.Added+r.Changed+r.Deleted, messages.Plural(total, "node"))
 	}
 	if !p.Counters && p.Added > 0 {
 		t.env.warn(newCounters)
@@ -222,7 +221,7 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 func describeApplied(r *subtree.Applied) string {
 	if r.Added+r.Changed+r.Deleted == 0 {
 		if r.Raised > 0 {
-			return "raised the next sequence number of " + operate.Count(r.Raised, "node")
+			return "raised the next sequence number of " + messages.Plural(r.Raised, "node")
 		}
 		return "nothing to do"
 	}
