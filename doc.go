@@ -21,4 +21,7 @@
 //
 //   - [github.com/troupekeeper/troupe/bench/load] generates load and verifies the replies.
 //   - [github.com/troupekeeper/troupe/bench/scenario] has the bundled scenarios.
+//
+// Later releases keep the import paths and names that the README, the manual and the examples show, or the changelog gives an upgrade step.
+// That includes a type from another package, such as an operation of bench/wire, as far as they use it. Everything else can change.
 package troupe

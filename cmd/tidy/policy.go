@@ -89,7 +89,7 @@ func DefaultPolicy() *Policy {
 	return &Policy{
 		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 		TopFiles: []string{".dockerignore", ".gitattributes", ".gitignore", ".golangci.yml", ".python-version", "CHANGELOG.md",
-			"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "SECURITY.md", "UPGRADING.md", "doc.go", "go.mod", "go.sum"},
+			"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "SECURITY.md", "doc.go", "go.mod", "go.sum"},
 		Designed: []string{"actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 
 		MayImport: map[string][]string{
