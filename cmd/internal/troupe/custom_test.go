@@ -60,7 +60,10 @@ func TestConfigurationWithOwnStage(t *testing.T) {
 		t.Errorf("an offline command: %v, %v", warnings, err)
 	}
 	t.Setenv("TROUPE_CHECK_START", "1")
-	if custom, plain := customBuild.Run([]string{"serve", file}), plain.Run([]string{"serve", file}); custom != 0 || plain != 2 {
-		t.Errorf("the check exits with %d in the custom build and %d in troupe, want 0 and 2", custom, plain)
+	if code := customBuild.Run([]string{"serve", file}); code != 0 {
+		t.Errorf("the check exits with %d in the custom build, want 0", code)
+	}
+	if code := plain.Run([]string{"serve", file}); code != 2 {
+		t.Errorf("the check exits with %d in troupe, want 2", code)
 	}
 }
