@@ -90,12 +90,6 @@ func New(rt *engine.Runtime, name string, owner Owner) *Family {
 	return f
 }
 
-// uniqueSuffix returns a suffix that no other name in the registry has. The library's method for this is named NextId or NextID, depending
-// on the version that the user's module selects.
-func uniqueSuffix(registry *actor.ProcessRegistryValue) string {
-	return fmt.Sprintf("$-%d", atomic.AddUint64(&registry.SequenceID, 1))
-}
-
 // Start spawns the root. It does nothing if the family has been stopped.
 func (f *Family) Start(root actor.Actor) {
 	system := f.rt.System
@@ -104,7 +98,7 @@ func (f *Family) Start(root actor.Actor) {
 		f.mu.Unlock()
 		return
 	}
-	parent, _ := system.ProcessRegistry.Add(guardian{f}, f.name+uniqueSuffix(system.ProcessRegistry))
+	parent, _ := system.ProcessRegistry.Add(guardian{f}, f.name+system.ProcessRegistry.NextID())
 	f.guardian, f.spawning = parent, true
 	f.mu.Unlock()
 	props := f.adopt(actor.PropsFromProducer(func() actor.Actor { return root }))

@@ -40,7 +40,7 @@ func (m *member) spawnRouter(id string, spawn func(id string) (*actor.PID, error
 	_, stopping := registry.GetLocal(id + routerSuffix)
 	alias := id
 	if !taken && (stopping || m.routerOf(id+routerSuffix) != nil) {
-		alias += uniqueSuffix(registry) // the library waits forever if the name of the router's actor is in use
+		alias += registry.NextID() // the library waits forever if the name of the router's actor is in use
 	}
 	pid, err := spawn(alias)
 	if err != nil {
