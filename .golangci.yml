@@ -40,7 +40,7 @@ linters:
       checks: ["all", "-QF*", "-ST*"] # omits quick fixes and style checks
     revive:
       rules:
-        # cmd/tidy checks doc comments instead, because it accepts a method that is documented in its interface
+        # cmd/tools/tidy checks doc comments instead, because it accepts a method that is documented in its interface
         - name: error-strings
         - name: receiver-naming
         - name: unreachable-code

@@ -13,8 +13,8 @@ RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -pgo=cmd/troupe/release.pgo \
     -ldflags="-s -w" -o /out/usr/local/bin/troupe ./cmd/troupe
-RUN go run ./cmd/internal/cabundle /out/etc/ssl/certs
-RUN install -D -m 644 -t /out/usr/share/licenses/troupe LICENSE cmd/internal/troupe/THIRD-PARTY-NOTICES
+RUN go run ./cmd/tools/cabundle /out/etc/ssl/certs
+RUN install -D -m 644 -t /out/usr/share/licenses/troupe LICENSE cmd/internal/command/THIRD-PARTY-NOTICES
 # A new volume inherits the owner and permissions of the directory that it is mounted on. The directories are writable by all users, so
 # that the image works with any --user. Those after /data are the data directories of ZooKeeper's images.
 RUN install -d -o 65532 -g 65532 -m 1777 /out/data /out/datalog /out/bitnami/zookeeper /out/bitnami/zookeeper/data \

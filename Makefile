@@ -26,7 +26,7 @@ race: ## run the same tests with the race detector (needs a C compiler)
 	go test -tags full -race ./...
 
 tidy: ## check the style rules
-	@go run ./cmd/tidy
+	@go run ./cmd/tools/tidy
 
 lint: ## run golangci-lint on new lines (the first run builds it, which takes minutes)
 	@.ci/run lint
@@ -35,13 +35,13 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS seconds
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) .ci/run fuzz
 
 interop: ## test with third-party ZooKeeper clients, including the slow tests (installs missing packages)
-	server/interop/run
+	server/tests/interop/run
 
 bench: build ## run the load generator with the arguments in BENCH="..."
 	bin/troupe bench $(BENCH)
 
 pictures: ## retake the pictures of the console in the README and the manual (needs Chromium)
-	go test -tags browser ./server/console/browser -run TestPictures -pictures -timeout 10m
+	go test -tags browser ./server/tests/browser -run TestPictures -pictures -timeout 10m
 
 cover: ## measure test coverage and write bin/coverage.html
 	@mkdir -p bin
@@ -58,7 +58,7 @@ dist: ## build the release binaries, Debian and RPM packages and container image
 notices: ## update the license notices after a change of dependencies
 	@mkdir -p bin
 	go run -C cmd/troupe/deploy/build/packager ./notices >bin/notices
-	mv bin/notices cmd/internal/troupe/THIRD-PARTY-NOTICES
+	mv bin/notices cmd/internal/command/THIRD-PARTY-NOTICES
 
 clean: ## remove bin and dist
 	rm -rf bin dist

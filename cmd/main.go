@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/cmd/internal/troupe"
+	"github.com/troupekeeper/troupe/cmd/internal/command"
 )
 
 // manual holds the pages that `troupe help TOPIC` prints, and their screenshots, which the console shows.
@@ -31,7 +31,7 @@ func Main(args []string, stages ...custom.Spec) int {
 	if err != nil {
 		panic(err) // the directory is embedded
 	}
-	return troupe.Program{Manual: pages, Alerts: alerts, Stages: stages, Custom: len(stages) > 0 || inAnotherModule()}.Run(args)
+	return command.Program{Manual: pages, Alerts: alerts, Stages: stages, Custom: len(stages) > 0 || inAnotherModule()}.Run(args)
 }
 
 // inAnotherModule reports whether the program's main package is outside Troupe's module.

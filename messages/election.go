@@ -26,6 +26,19 @@ func (s ServerState) String() string {
 	return "unknown"
 }
 
+// Role returns the name that reports use for a server in this state.
+func (s ServerState) Role() string {
+	switch s {
+	case Leading:
+		return "leader"
+	case Following:
+		return "follower"
+	case Observing:
+		return "observer"
+	}
+	return "looking"
+}
+
 // Vote proposes a leader. Epoch is the candidate's current epoch (of the last leader whose history it has taken over),
 // Zxid its last logged transaction. Votes are ordered by epoch, zxid and id.
 type Vote struct {

@@ -3,6 +3,8 @@ package messages
 import (
 	"strings"
 	"unicode/utf8"
+
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // MaxReasonBytes is the maximum length of a rejection's reason. A longer reason is truncated and ends with "…".
@@ -39,12 +41,12 @@ func boundText(text string) string {
 
 // Error returns one line that is safe to print, such as "rejected by stage frozen: /ice is read-only".
 func (r *Rejection) Error() string {
-	text := "rejected by stage " + r.Stage
+	line := "rejected by stage " + r.Stage
 	if r.Reply {
-		text = "reply " + text
+		line = "reply " + line
 	}
 	if r.Reason != "" {
-		text += ": " + r.Reason
+		line += ": " + r.Reason
 	}
-	return Printable(text)
+	return text.Printable(line)
 }

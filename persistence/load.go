@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/readahead"
+	"github.com/troupekeeper/troupe/persistence/internal/readahead"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )

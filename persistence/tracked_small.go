@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
@@ -98,8 +99,8 @@ func (v *verifier) verifyLogEnd(now int64, fsys disk.FS) {
 	s.logEnd.Restore(fsys, func(readErr error, rewrite func() error) { v.repairSmallFile(now, logEnd, readErr, rewrite) })
 }
 
-func validID(text []byte) bool {
-	first, _, _ := strings.Cut(string(messages.DecodeText(text)), "\n")
+func validID(s []byte) bool {
+	first, _, _ := strings.Cut(string(text.DecodeText(s)), "\n")
 	id, err := strconv.Atoi(strings.TrimSpace(first))
 	return err == nil && id >= 0 && id <= messages.MaxServerID
 }

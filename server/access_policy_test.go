@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/subtree"
+	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 // The scenario file explains its commands.

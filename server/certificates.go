@@ -8,7 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/server/feature/status"
 )
 
 // warnOfExpiry logs a warning for each of a component's certificate files that has expired or expires soon. source may be nil.

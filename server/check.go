@@ -13,27 +13,27 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/security/users"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/persistence/bucket"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/limited"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
-	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/startcheck"
+	"github.com/troupekeeper/troupe/server/process"
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
 // check implements serve --check and the check before a restart. It writes nothing to disk and opens none of the server's ports.
 func check(o Options, warnings []config.Warning) error {
-	strict := startcheck.ByOperator()
+	strict := process.ByOperator()
 	if strict {
-		if err := startcheck.BecomeOwner(o.Config.Data.Dir, os.Stderr); err != nil {
+		if err := process.BecomeOwner(o.Config.Data.Dir, os.Stderr); err != nil {
 			return err
 		}
 		for _, w := range warnings {
-			fmt.Fprintln(os.Stderr, "warning:", messages.PrintableLines(w.String()))
+			fmt.Fprintln(os.Stderr, "warning:", text.PrintableLines(w.String()))
 		}
 	}
 	if strict {
@@ -44,15 +44,15 @@ func check(o Options, warnings []config.Warning) error {
 	}
 	if strict {
 		if err := checkMemberCertificate(o.Config); errors.Is(err, tlsconfig.ErrClientKey) {
-			fmt.Fprintln(os.Stderr, "warning: other members may reject ssl.quorum.client.keyStore.location:", messages.Printable(err.Error()))
+			fmt.Fprintln(os.Stderr, "warning: other members may reject ssl.quorum.client.keyStore.location:", text.Printable(err.Error()))
 		} else if err != nil {
-			fmt.Fprintln(os.Stderr, "warning: other members may reject ssl.quorum.keyStore.location:", messages.Printable(err.Error()))
+			fmt.Fprintln(os.Stderr, "warning: other members may reject ssl.quorum.keyStore.location:", text.Printable(err.Error()))
 		}
 		if err := checkBucket(o.Config.Backup.Dir); err != nil {
 			fmt.Fprintln(os.Stderr, "warning: with this process's AWS settings, backups to backup.dir fail:", err)
 		}
 	}
-	return startcheck.Confirm(os.Stdout)
+	return process.ConfirmCheck(os.Stdout)
 }
 
 // checkMemberCertificate returns why a member with the same truststore would reject this server. That is only a warning, because members
@@ -88,7 +88,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 		k.codecs(active)
 		k.add(checkAuditFiles(c, active, strict))
 	}
-	if obstacle := startcheck.JoinObstacle(); obstacle != "" && c.Pending() {
+	if obstacle := process.JoinObstacle(); obstacle != "" && c.Pending() {
 		k.add(c.Wrong("join", obstacle))
 	}
 	k.add(checkTakenOver(disk.OSFS{}, c))
@@ -96,12 +96,12 @@ func fileProblems(o Options, strict bool) []config.Problem {
 	k.security(&Server{o: o, config: c})
 	keys, err := o.backupKeys()
 	k.add(err)
-	k.key("dataDir", startcheck.DataDir(c.Data.Dir, !c.Data.DirAutocreate))
+	k.key("dataDir", process.DataDir(c.Data.Dir, !c.Data.DirAutocreate))
 	if c.Data.LogDir != c.Data.Dir {
-		k.key("dataLogDir", startcheck.DataDir(c.Data.LogDir, !c.Data.DirAutocreate))
+		k.key("dataLogDir", process.DataDir(c.Data.LogDir, !c.Data.DirAutocreate))
 	}
 	if c.Logging.File != "" {
-		k.key("log.file", startcheck.Appendable(c.Logging.File))
+		k.key("log.file", process.Appendable(c.Logging.File))
 	}
 	if !strict && len(k.problems) == 0 {
 		return nil
@@ -109,16 +109,16 @@ func fileProblems(o Options, strict bool) []config.Problem {
 	// A loader stops at its first bad file, and the files of a feature that is turned off have no loader.
 	for _, s := range c.Settings() {
 		if s.Value != "" && c.IsSet(s.Key) && namesInputFile(s.Key) {
-			k.key(s.Key, startcheck.Readable(s.Value))
+			k.key(s.Key, process.Readable(s.Value))
 		}
 	}
 	k.key("dataDir", keeperfiles.Check(disk.OSFS{}, c.Data.Dir))
 	if c.Backup.Dir != "" && !bucket.IsURL(c.Backup.Dir) {
-		k.key("backup.dir", startcheck.Directory(c.Backup.Dir, false))
+		k.key("backup.dir", process.Directory(c.Backup.Dir, false))
 	}
 	for _, file := range []string{c.File, c.Ensemble.DynamicFile} {
 		if file != "" { // Load may have read it as root
-			k.add(startcheck.Readable(file))
+			k.add(process.Readable(file))
 		}
 	}
 	if o.Restore != "" && o.Restore != "-" {
@@ -129,7 +129,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 
 // codecs checks that the stages include the codecs which the running server has found recorded.
 func (k *fileCheck) codecs(active []custom.Active) {
-	for _, record := range startcheck.RequiredCodecs() {
+	for _, record := range process.RequiredCodecs() {
 		if record.MissingFrom(active) {
 			k.add(errors.New(record.Problem()))
 		}
@@ -146,7 +146,7 @@ func checkAuditFiles(c *config.Config, active []custom.Active, strict bool) erro
 			continue
 		}
 		file := s.Settings.Text(stages.AuditFileKey)
-		err := startcheck.Appendable(file)
+		err := process.Appendable(file)
 		if err != nil && (!errors.Is(err, fs.ErrNotExist) || !createsDirectory(c, filepath.Dir(file))) {
 			return c.Wrong("stage."+s.ID+"."+stages.AuditFileKey, err.Error())
 		}
@@ -185,7 +185,7 @@ func checkRestore(o *Options, keys *encryption.Keys) error {
 		}
 		return f.Close()
 	}
-	return startcheck.Readable(o.Restore)
+	return process.Readable(o.Restore)
 }
 
 // checkBucket returns why backup.dir cannot be listed, if it is a bucket. That is only a warning, because the server starts anyway, and
@@ -224,9 +224,9 @@ func (k *fileCheck) security(s *Server) {
 		k.add(err)
 	}
 	if path := c.SASL.InitialUsers; path != "" {
-		text, err := limited.ReadFile(path, limited.Text)
+		str, err := limited.ReadFile(path, limited.Text)
 		if err == nil {
-			_, err = users.Parse([]byte(messages.DecodeSecret(text)))
+			_, err = users.Parse([]byte(text.DecodeSecret(str)))
 		}
 		k.key("users.initialFile", err)
 	}

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -23,7 +23,7 @@ func warnOfMissingAddresses(c *config.Config, warnings io.Writer) {
 	member := c.Ensemble.Distributed() || c.Joining()
 	try := func(key, host string, port int) {
 		if err := missingAddress(key, host, port); err != nil {
-			fmt.Fprintln(warnings, "warning:", messages.Printable(err.Error()))
+			fmt.Fprintln(warnings, "warning:", text.Printable(err.Error()))
 		}
 	}
 	if c.ClientListen() != "" {

@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // EmbedOptions say what Embed starts. The zero value is one server in memory.

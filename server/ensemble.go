@@ -22,10 +22,10 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/prefer"
-	"github.com/troupekeeper/troupe/server/internal/wording"
+	"github.com/troupekeeper/troupe/server/feature/prefer"
 )
 
 // quorumPorts are this member's ports for the other servers.
@@ -156,7 +156,7 @@ func (s *Server) memberHosts() (hosts []string) {
 		}
 	}
 	for _, at := range s.config.Join.Hosts {
-		hosts = append(hosts, wording.Host(at))
+		hosts = append(hosts, text.Host(at))
 	}
 	return hosts
 }

@@ -4,15 +4,15 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/output"
+	"github.com/troupekeeper/troupe/server/process"
 )
 
 // sayLast prints why the process ends. It waits only briefly for a reader that has stalled.
 func sayLast(err error) {
-	fmt.Fprintln(output.Stderr(), messages.PrintableLines(err.Error()))
-	output.Stderr().Flush(logPatience)
+	fmt.Fprintln(process.Stderr(), text.PrintableLines(err.Error()))
+	process.Stderr().Flush(logPatience)
 }
 
 // exitWrong is the exit code for arguments and configurations that would still be invalid at the next start.

@@ -2,14 +2,14 @@ package server
 
 import (
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
 )
 
 // Starter starts one feature.
 type Starter = starter
 
 // Env returns the parts of a started server that its features use.
-func (s *Server) Env() *command.Environment { return s.env }
+func (s *Server) Env() *words.Environment { return s.env }
 
 // FeatureCount returns the length of the unedited list of features.
 func (s *Server) FeatureCount() int { return len(s.features()) }

@@ -2,26 +2,21 @@ package server
 
 import (
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/clients"
-	"github.com/troupekeeper/troupe/server/internal/backups"
-	"github.com/troupekeeper/troupe/server/internal/certwatch"
-	"github.com/troupekeeper/troupe/server/internal/codecs"
-	"github.com/troupekeeper/troupe/server/internal/consumers"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/internal/jobs"
-	"github.com/troupekeeper/troupe/server/internal/limits"
-	"github.com/troupekeeper/troupe/server/internal/loglevel"
-	"github.com/troupekeeper/troupe/server/internal/pauses"
-	"github.com/troupekeeper/troupe/server/internal/quotas"
-	"github.com/troupekeeper/troupe/server/internal/rebalance"
-	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
-	"github.com/troupekeeper/troupe/server/internal/repairs"
-	"github.com/troupekeeper/troupe/server/internal/userstore"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/backup/backups"
+	"github.com/troupekeeper/troupe/server/feature/clients"
+	"github.com/troupekeeper/troupe/server/feature/extensions"
+	"github.com/troupekeeper/troupe/server/feature/limits"
+	"github.com/troupekeeper/troupe/server/feature/loglevel"
+	"github.com/troupekeeper/troupe/server/feature/monitor"
+	"github.com/troupekeeper/troupe/server/feature/rebalance"
+	"github.com/troupekeeper/troupe/server/feature/recovery/recoverywatch"
+	"github.com/troupekeeper/troupe/server/feature/users"
 )
 
 // starter starts one feature; see package feature.
-type starter = func(*command.Environment) (feature.Parts, error)
+type starter = func(*words.Environment) (feature.Parts, error)
 
 // features lists the server's features in the order of their start. They stop in reverse order.
 //
@@ -37,15 +32,15 @@ func (s *Server) features() []starter {
 		backups.WatchKeys,
 		backups.StartSchedule,
 		s.startClients,
-		userstore.Start,
+		users.Start,
 		limits.Start,
-		quotas.Start,
-		consumers.Start,
-		codecs.Start,
-		repairs.Start,
-		jobs.Start,
-		certwatch.Start,
-		pauses.Start,
+		limits.StartQuotas,
+		extensions.StartConsumers,
+		extensions.StartCodecs,
+		monitor.StartRepairs,
+		monitor.StartJobs,
+		monitor.StartCertificates,
+		monitor.StartPauses,
 		loglevel.Start,
 		rebalance.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
@@ -60,7 +55,7 @@ func (s *Server) features() []starter {
 
 // atStop returns a feature that only calls stop when the server stops.
 func atStop(stop func()) starter {
-	return func(*command.Environment) (feature.Parts, error) { return feature.Parts{Stop: stop}, nil }
+	return func(*words.Environment) (feature.Parts, error) { return feature.Parts{Stop: stop}, nil }
 }
 
 // closeCalls cancels the calls that this server is handling and closes its connections for calls.
@@ -69,7 +64,7 @@ func (s *Server) closeCalls() {
 	s.stopActor(s.calls)
 }
 
-func (s *Server) startClients(env *command.Environment) (feature.Parts, error) {
+func (s *Server) startClients(env *words.Environment) (feature.Parts, error) {
 	env.Clients = clients.Start(clients.Options{
 		Members: s.members, Runtime: s.runtime, View: env.View, Status: env.Ensemble, Auth: env.Auth, LocalSessions: s.options.LocalSessions,
 	})
@@ -77,7 +72,7 @@ func (s *Server) startClients(env *command.Environment) (feature.Parts, error) {
 }
 
 // startAdmin starts the admin server. It includes the features in admin/features.go, because admin.Start is public and provides them.
-func (s *Server) startAdmin(env *command.Environment) (p feature.Parts, err error) {
+func (s *Server) startAdmin(env *words.Environment) (p feature.Parts, err error) {
 	if s.admin, err = admin.Start(env, s.feed); err != nil {
 		return p, err
 	}

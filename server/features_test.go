@@ -22,22 +22,22 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/connect"
-	"github.com/troupekeeper/troupe/server/internal/clientport"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/status"
+	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
 // bell is a feature with all five parts.
 type bell struct{ running, rings atomic.Int64 }
 
-func (b *bell) start(env *command.Environment) (feature.Parts, error) {
+func (b *bell) start(env *words.Environment) (feature.Parts, error) {
 	b.running.Add(1)
 	return feature.Parts{
 		Stop: func() { b.running.Add(-1) },
@@ -138,7 +138,7 @@ func TestFeatureHasAllFiveParts(t *testing.T) {
 	}
 	ctx := servertest.Context(t)
 	adminPort := "http://" + e.Members[1].AdminAddress()
-	for _, port := range []string{adminPort, clientport.Scheme + "://" + e.Members[1].Address()} {
+	for _, port := range []string{adminPort, adminport.Scheme + "://" + e.Members[1].Address()} {
 		for _, c := range []struct {
 			user, query, site string
 			want              int
@@ -186,13 +186,13 @@ func TestFeatureHasAllFiveParts(t *testing.T) {
 func TestFeatureRoutesReplaceNoOtherRoute(t *testing.T) {
 	t.Parallel()
 	const planted = "GET /commands/ruok"
-	replacing := func(*command.Environment) (feature.Parts, error) {
+	replacing := func(*words.Environment) (feature.Parts, error) {
 		return feature.Parts{Routes: []feature.Route{{Pattern: planted, Need: access.Viewer, Handler: http.NotFound}}}, nil
 	}
 	var withheld []feature.Route
 	withholdRoutes := func(list []server.Starter) (edited []server.Starter) {
 		for _, start := range slices.Insert(list, 0, new(bell).start, replacing) {
-			edited = append(edited, func(env *command.Environment) (feature.Parts, error) {
+			edited = append(edited, func(env *words.Environment) (feature.Parts, error) {
 				p, err := start(env)
 				withheld, p.Routes = append(withheld, p.Routes...), nil
 				return p, err
@@ -218,7 +218,7 @@ func TestFeatureRoutesReplaceNoOtherRoute(t *testing.T) {
 
 func TestPanicInTheFindingsOfAFeature(t *testing.T) {
 	t.Parallel()
-	panics := func(*command.Environment) (feature.Parts, error) {
+	panics := func(*words.Environment) (feature.Parts, error) {
 		return feature.Parts{Findings: func() []feature.Finding { panic("/secret") }}, nil
 	}
 	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) {
@@ -241,7 +241,7 @@ type featureTrace struct {
 
 func (f *featureTrace) insert(list []server.Starter) []server.Starter {
 	for i := len(list); i >= 0; i-- {
-		list = slices.Insert(list, i, func(*command.Environment) (feature.Parts, error) {
+		list = slices.Insert(list, i, func(*words.Environment) (feature.Parts, error) {
 			f.started = append(f.started, i)
 			return feature.Parts{Stop: func() {
 				if f.stopped = append(f.stopped, i); f.atStop != nil {
@@ -327,11 +327,11 @@ func TestFailedStartOfFeature(t *testing.T) {
 	}
 	end := unstarted.FeatureCount()
 	for position := range end + 1 {
-		fail("broken", position, func(*command.Environment) (feature.Parts, error) {
+		fail("broken", position, func(*words.Environment) (feature.Parts, error) {
 			return feature.Parts{Stop: func() { t.Error("a feature that did not start was stopped") }}, errors.New("broken")
 		})
 	}
-	fail("set Need", 0, func(*command.Environment) (feature.Parts, error) {
+	fail("set Need", 0, func(*words.Environment) (feature.Parts, error) {
 		return feature.Parts{Routes: []feature.Route{{Pattern: "GET /open", Handler: http.NotFound}}}, nil
 	})
 	var late bell

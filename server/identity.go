@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/wording"
 )
 
 // identifyStandalone gives a standalone server an ensemble id, which is recorded in its backups. The id is stored as unconfirmed, so
@@ -58,7 +58,7 @@ func checkStandalone(fsys disk.FS, c *config.Config) error {
 	}
 	return fmt.Errorf("the configuration is that of a standalone server, but %s belongs to an ensemble with %s: restore the server.N lines "+
 		"or, to shrink the ensemble to one server, add standaloneEnabled=false. To run standalone instead, stop all other members "+
-		"permanently, and remove this server's myid", c.Data.Dir, wording.Servers(others))
+		"permanently, and remove this server's myid", c.Data.Dir, text.Servers(others))
 }
 
 // discardStandalone empties the data directory of an ensemble member if a standalone server without any write has left it. The sessions

@@ -24,7 +24,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/join"
+	"github.com/troupekeeper/troupe/server/feature/join"
 	"github.com/troupekeeper/troupe/server/members"
 )
 

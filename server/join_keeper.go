@@ -10,15 +10,15 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/join"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/join"
 )
 
 var errNotJoined = errors.New("this server has no ensemble yet: call Join first and pass the options that it returns to New")
 
 // startMembership handles join and leave requests and starts the membership reconciler if it is needed.
-func (s *Server) startMembership(*command.Environment) (p feature.Parts, _ error) {
+func (s *Server) startMembership(*words.Environment) (p feature.Parts, _ error) {
 	if !s.asMember() {
 		return p, nil
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/join"
-	"github.com/troupekeeper/troupe/server/recovery"
+	"github.com/troupekeeper/troupe/server/feature/join"
+	"github.com/troupekeeper/troupe/server/feature/recovery"
 )
 
 // mover moves a server that has joined an ensemble to the addresses in its configuration.

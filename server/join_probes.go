@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // serveEarlyProbes reports on the admin port that this process is alive but not ready while it waits for its ensemble or reads

@@ -10,8 +10,8 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 func TestWaitingServerServesProbesOverTLS(t *testing.T) {

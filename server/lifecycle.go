@@ -7,7 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // stopPatience is how long Stop waits for one part. A part that takes longer is left behind: what it holds isn't

@@ -18,9 +18,9 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/rs/zerolog"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/output"
+	"github.com/troupekeeper/troupe/server/process"
 )
 
 // componentField names the part of the server that a line comes from; the console shows it as a column.
@@ -35,12 +35,12 @@ const logPatience = time.Second
 // logOutput is a logger with the place that it writes to.
 type logOutput struct {
 	logger zerolog.Logger
-	out    *output.Writer
+	out    *process.OutputWriter
 	file   string // "": standard error
 	parsed bool   // the lines are JSON and do not go to a terminal, so a program probably reads them
-	recent output.Recent
+	recent process.Recent
 	// warnings keeps the lines of level warn and higher, always as JSON. In recent, a busy audit log would displace them within seconds.
-	warnings output.Recent
+	warnings process.Recent
 }
 
 // warningSource returns the function that provides the log lines in which the console finds warnings, or nil.
@@ -67,13 +67,13 @@ func openLog(c config.Logging, now func() time.Time) (*logOutput, error) {
 		return nil, err
 	}
 	if c.File == "" {
-		l.out = output.Stderr()
+		l.out = process.Stderr()
 	} else {
 		f, err := openLogFile(c.File)
 		if err != nil {
 			return nil, err
 		}
-		l.out = output.NewWriter(f)
+		l.out = process.NewOutputWriter(f)
 	}
 	l.out.Report(func(lines int, cause error) []byte {
 		line.Reset()
@@ -201,13 +201,13 @@ func consoleWriter(out io.Writer, colors bool) io.Writer {
 			switch v := value.(type) {
 			case string:
 				if slices.Contains(w.PartsOrder, name) {
-					fields[name] = messages.Printable(strings.ReplaceAll(v, "\t", " "))
+					fields[name] = text.Printable(strings.ReplaceAll(v, "\t", " "))
 				}
 			case []any, map[string]any:
-				text, _ := zerolog.InterfaceMarshalFunc(v) // it has just been decoded
-				fields[name] = json.RawMessage(messages.Printable(string(text)))
+				s, _ := zerolog.InterfaceMarshalFunc(v) // it has just been decoded
+				fields[name] = json.RawMessage(text.Printable(string(s)))
 			}
-			if printable := messages.Printable(name); printable != name {
+			if printable := text.Printable(name); printable != name {
 				fields[printable] = fields[name]
 				delete(fields, name)
 			}
@@ -222,9 +222,9 @@ type printableWriter struct{ out io.Writer }
 
 // Write implements io.Writer.
 func (w printableWriter) Write(line []byte) (int, error) {
-	text := unsafe.String(unsafe.SliceData(line), len(line)) // not retained, so it needs no copy
+	s := unsafe.String(unsafe.SliceData(line), len(line)) // not retained, so it needs no copy
 	escaped := line
-	if printable := messages.PrintableLines(text); len(printable) != len(text) { // an escape is longer than its character
+	if printable := text.PrintableLines(s); len(printable) != len(s) { // an escape is longer than its character
 		escaped = []byte(printable)
 	}
 	if _, err := w.out.Write(escaped); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -92,17 +93,17 @@ func TestLinesObeyNobody(t *testing.T) {
 }
 
 func TestConsoleFormatEscapesEveryPartOfALine(t *testing.T) {
-	const text = "\x1bc\u009b2J\u202e\x7f\n\r\u2028"
+	const s = "\x1bc\u009b2J\u202e\x7f\n\r\u2028"
 	colors := regexp.MustCompile("\x1b\\[[0-9]+m")
-	values := []any{text, []string{text}, map[string]any{text: []string{text}}}
+	values := []any{s, []string{s}, map[string]any{s: []string{s}}}
 	for _, terminal := range []bool{false, true} {
-		for _, name := range []string{"user", "error", "component", "level", "time", "message", "caller", text} {
+		for _, name := range []string{"user", "error", "component", "level", "time", "message", "caller", s} {
 			for _, value := range values {
 				var out bytes.Buffer
 				logger := zerolog.New(consoleWriter(&out, terminal))
 				logger.Info().Interface(name, value).Send()
 				line := strings.TrimSuffix(colors.ReplaceAllString(out.String(), ""), "\n")
-				if line == "" || line != messages.Printable(line) {
+				if line == "" || line != text.Printable(line) {
 					t.Errorf("the field %q with %q is printed as %q", name, value, line)
 				}
 			}

@@ -2,14 +2,15 @@ package server
 
 import (
 	"github.com/troupekeeper/troupe/actors/stage"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/internal/memory"
+	"github.com/troupekeeper/troupe/persistence/headroom"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/memory"
 )
 
 // startMemory derives the memory limits from the configuration, gives them to the stages and the commands, and starts their monitor.
-func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
-	available := memory.Available()
+func (s *Server) startMemory(env *words.Environment) (feature.Parts, error) {
+	available := headroom.Available()
 	monitor := memory.NewMonitor(s.config.Limits.TreeMemoryBytes(available), s.members, s.board)
 	log := s.log.With().Str("component", "memory").Logger()
 	limit := monitor.Lowest().Bytes
@@ -34,7 +35,7 @@ func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
 		return memory.ClientFindings(clients, s.runtime.Clock.MonoUs())
 	}
 	monitor.Start(s.runtime, func() int64 { return env.Tree().Memory }, findings)
-	all := func() []feature.Finding { return append(findings(), memory.ChangeFindings(memory.System())...) }
+	all := func() []feature.Finding { return append(findings(), memory.ChangeFindings(headroom.System())...) }
 	return feature.Parts{Stop: monitor.Stop, Findings: all, Metrics: memory.ClientMetrics(clients)}, nil
 }
 
@@ -49,4 +50,4 @@ func unappliedBytes(available int64) int {
 
 // commitLogBytes returns the memory for a leader's recent transactions: 2% of the available memory, so that a restore can still hold two
 // trees. A follower that needs older transactions gets them from the log.
-func commitLogBytes() int64 { return memory.Available() / 50 }
+func commitLogBytes() int64 { return headroom.Available() / 50 }

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -77,9 +77,9 @@ func actorOptions(c *config.Config, words []string) stage.Options {
 // fourLetterWords returns the words that the client port recognizes, whether or not the whitelist allows them.
 func fourLetterWords(c *config.Config) []string {
 	if c.Client.KeeperCompatible {
-		return append(command.Words(), admin.KeeperWords()...)
+		return append(words.Words(), admin.KeeperWords()...)
 	}
-	return command.Words()
+	return words.Words()
 }
 
 func connOptions(c *config.Config, words []string) stage.ConnOptions {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/internal/prefer"
+	"github.com/troupekeeper/troupe/server/feature/prefer"
 )
 
 // setPreference applies leader.prefer. A server without the key still needs a hold, because another member may be preferred.

@@ -13,11 +13,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/codecs"
-	"github.com/troupekeeper/troupe/server/internal/startcheck"
-	"github.com/troupekeeper/troupe/server/output"
-	"github.com/troupekeeper/troupe/server/restart"
-	"github.com/troupekeeper/troupe/server/serveargs"
+	"github.com/troupekeeper/troupe/server/feature/extensions"
+	"github.com/troupekeeper/troupe/server/process"
 )
 
 // startAbortTimeout is how long shutdown waits for a startup that is still in progress.
@@ -38,11 +35,11 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 	if runtime.GOOS == "windows" {
 		return errWindows
 	}
-	if startcheck.Requested() {
+	if process.CheckRequested() {
 		return check(o, warnings)
 	}
 	abortOnCrash()
-	r := restart.New()
+	r := process.NewRestarter()
 	err := serve(r, o, warnings, started)
 	if errors.Is(err, errRestart) {
 		return r.Replace(sayLast)
@@ -52,10 +49,10 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 
 // checkRestart returns an error if the binary that a restart would execute cannot take over this process's command line.
 func (s *Server) checkRestart(ctx context.Context) error {
-	command := startcheck.Command{Path: s.restart.Program(), Args: os.Args, Translated: os.Args[1:], CheckWithSelf: true}
-	command.Codecs = codecs.Required(s.env)
+	command := process.Command{Path: s.restart.Program(), Args: os.Args, Translated: os.Args[1:], CheckWithSelf: true}
+	command.Codecs = extensions.RequiredCodecs(s.env)
 	command.JoinObstacle = s.joinObstacle()
-	if translated, err := serveargs.FromImage(os.Args[1:]); err == nil {
+	if translated, err := process.FromImage(os.Args[1:]); err == nil {
 		command.Translated = translated
 	}
 	err := command.Check(ctx)
@@ -70,7 +67,7 @@ var errWindows = errors.New("the server does not run on Windows: use Linux, macO
 // errRestart means that the process must re-execute its binary.
 var errRestart = errors.New("the server is restarting")
 
-func serve(r *restart.Restarter, o Options, warnings []config.Warning, started func(out io.Writer, s *Server)) error {
+func serve(r *process.Restarter, o Options, warnings []config.Warning, started func(out io.Writer, s *Server)) error {
 	closeRestore, err := o.openRestore()
 	if err != nil {
 		return err
@@ -83,7 +80,7 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 	stop := processSignals(log)
 	defer func() {
 		if log.close() == nil { // if the log is hung, stdout may have the same reader, so do not wait a second time
-			output.Stdout().Flush(logPatience)
+			process.Stdout().Flush(logPatience)
 		}
 	}()
 	stdlog.SetFlags(0)
@@ -113,8 +110,8 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 // bannerOutput returns the writer for the plain text that a server prints once it has started. If standard output also carries the
 // JSON log, that text would break the log's parser, so bannerOutput logs the addresses instead and the text is discarded.
 func bannerOutput(log *logOutput, s *Server) io.Writer {
-	if !log.parsed || log.out != output.Stdout() {
-		return output.Stdout()
+	if !log.parsed || log.out != process.Stdout() {
+		return process.Stdout()
 	}
 	s.log.Info().Str(componentField, "server").Str("version", Version).Str("clients", s.ClientAddress()).
 		Str("secureClients", s.SecureClientAddress()).Str("admin", s.AdminAddress()).Msg("the server has started")

@@ -13,9 +13,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/putback"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/subtree"
+	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 // world is an ensemble with a client, and a saved copy of the last server's state on disk.
@@ -112,13 +112,13 @@ func (w *world) readBackup() {
 }
 
 // target returns the ensemble as a restore target, through the last server.
-func (w *world) target() putback.Target {
+func (w *world) target() restore.Target {
 	w.t.Helper()
 	env := w.Members[len(w.Members)-1].Server().Env()
 	c, err := env.Connect(w.ctx, "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}})
 	w.must(err)
 	w.t.Cleanup(func() { _ = c.Close() })
-	return putback.Target{Client: c, Read: func(f func(*tree.Tree)) error {
+	return restore.Target{Client: c, Read: func(f func(*tree.Tree)) error {
 		env.View().Tree.Read(f)
 		return nil
 	}}
@@ -181,22 +181,22 @@ func TestSubtreeIsRestored(t *testing.T) {
 
 	target := w.target()
 	w.must(target.Client.Sync(w.ctx, "/"))
-	plan, err := putback.Compare(w.ctx, target, "/app", w.backup)
+	plan, err := restore.Compare(w.ctx, target, "/app", w.backup)
 	w.must(err)
 	if plan.Added != 5 || plan.Deleted != 2 || plan.Kept != 2 || len(plan.Subtrees) < 5 {
 		t.Errorf("the plan is %+v", plan)
 	}
 	interrupted, cancel := context.WithCancel(w.ctx)
-	_, err = putback.RestoreSubtree(interrupted, target, "/app", w.backup, func(putback.Difference) { cancel() })
+	_, err = restore.RestoreSubtree(interrupted, target, "/app", w.backup, func(restore.Difference) { cancel() })
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupted restore: %v", err)
 	}
-	_, err = putback.RestoreSubtree(w.ctx, target, "/app", w.backup, nil)
+	_, err = restore.RestoreSubtree(w.ctx, target, "/app", w.backup, nil)
 	w.must(err)
 	if e := servertest.Receive(t, "the watch fires", w.events); e.Path != "/app/a" {
 		t.Errorf("the watch has told %+v", e)
 	}
-	if rest, err := putback.Compare(w.ctx, target, "/app", w.backup); err != nil || rest.Added+rest.Changed+rest.Deleted != 0 {
+	if rest, err := restore.Compare(w.ctx, target, "/app", w.backup); err != nil || rest.Added+rest.Changed+rest.Deleted != 0 {
 		t.Errorf("after the restore %+v differs, %v", rest, err)
 	}
 	w.must(target.Read(func(now *tree.Tree) {
@@ -228,8 +228,8 @@ func TestRestoreOfASubtreeIsRejected(t *testing.T) {
 	w.save()
 	w.delete("/gone/x", "/gone")
 	w.create(client.Persistent, "/later")
-	for path, want := range map[string]error{"/later": putback.ErrNotInBackup, "/gone/x": subtree.ErrParentMissing} {
-		if _, err := putback.RestoreSubtree(w.ctx, w.target(), path, w.backup, nil); !errors.Is(err, want) {
+	for path, want := range map[string]error{"/later": restore.ErrNotInBackup, "/gone/x": subtree.ErrParentMissing} {
+		if _, err := restore.RestoreSubtree(w.ctx, w.target(), path, w.backup, nil); !errors.Is(err, want) {
 			t.Errorf("%s: %v, want %v", path, err, want)
 		}
 	}

@@ -7,17 +7,17 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/persistence/bucket"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
-	"github.com/troupekeeper/troupe/server/bucket"
-	"github.com/troupekeeper/troupe/server/internal/protection"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 // restoreSource lets a server that joins an ensemble load the same state twice: first for its seed, then as its data.
@@ -131,7 +131,8 @@ func (s *Server) startFromBackup() error {
 	restored, info, err := s.o.loadRestore()
 	var hasUsers, openRoot bool
 	if err == nil {
-		hasUsers, openRoot = protection.StoredUsers(restored) != nil, protection.OpenRoot(restored)
+		hasUsers = policy.StoredUsers(restored) != nil
+		openRoot = policy.OpenRoot(restored)
 		err = s.store.BeginWith(restored, !s.config.Ensemble.Distributed(), s.o.Clock.MonoUs)
 	}
 	switch {

@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/bucket/buckettest"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/history"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/history"
-	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/servertest/buckettest"
 )
 
 const bucketDir = buckettest.URL + "/troupe"

@@ -17,18 +17,18 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/persistence/bucket"
+	"github.com/troupekeeper/troupe/persistence/bucket/buckettest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
-	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/servertest/buckettest"
 )
 
 func TestManualBackupsDoNotPostponeTheSchedule(t *testing.T) {

@@ -14,17 +14,17 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/persistence/bucket"
+	"github.com/troupekeeper/troupe/persistence/bucket/buckettest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
-	"github.com/troupekeeper/troupe/server/backup"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
-	"github.com/troupekeeper/troupe/server/bucket"
+	"github.com/troupekeeper/troupe/persistence/history"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/history"
-	"github.com/troupekeeper/troupe/server/internal/backups"
-	"github.com/troupekeeper/troupe/server/servertest/buckettest"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 )
 
 // keyRings returns two unrelated key files, and one that has the second key before the first.

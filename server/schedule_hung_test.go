@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 )
 
 // hungShare is a file system on which reading backupDir blocks until resume is closed.

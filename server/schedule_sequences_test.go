@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/persistence/bucket/buckettest"
 	"github.com/troupekeeper/troupe/persistence/disktest"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
-	"github.com/troupekeeper/troupe/server/restore"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/servertest/buckettest"
 )
 
 // archiveAction is an event in the life of an ensemble. Each one comes with writes.

@@ -10,17 +10,17 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/backup"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -92,7 +92,7 @@ func newArchiveWalk(t *testing.T, storage archiveStorage) *archiveWalk {
 	return w
 }
 
-func (w *archiveWalk) env() *command.Environment { return w.leader.Server().Env() }
+func (w *archiveWalk) env() *words.Environment { return w.leader.Server().Env() }
 
 func (w *archiveWalk) now() time.Time { return time.UnixMilli(w.clock.WallMs()) }
 

@@ -15,10 +15,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
-	"github.com/troupekeeper/troupe/server/putback"
-	"github.com/troupekeeper/troupe/server/restore"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/subtree"
+	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 // newKeeperWorld returns a standalone server with keeper.compatible, and a client that is the superuser.
@@ -76,7 +75,7 @@ func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
 	}
 	w.wantNext("/q", count)
 	w.delete("/q")
-	_, err = putback.RestoreSubtree(w.ctx, w.target(), "/q", w.backup, nil)
+	_, err = restore.RestoreSubtree(w.ctx, w.target(), "/q", w.backup, nil)
 	w.must(err)
 	w.wantNext("/q", count+2) // one number is skipped, so that the cversion rises
 }

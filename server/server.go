@@ -26,15 +26,15 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/loopback"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/internal/loopback"
 	"github.com/troupekeeper/troupe/server/members"
-	"github.com/troupekeeper/troupe/server/restart"
+	"github.com/troupekeeper/troupe/server/process"
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
@@ -91,11 +91,11 @@ type Server struct {
 	view         atomic.Pointer[actors.View]
 	board        *cluster.StatusBoard // what the peer and its roles tell; nil on a server that runs alone
 	members      *members.Calls       // what the members of an ensemble ask each other for operators
-	env          *command.Environment // what features and commands see of this server
+	env          *words.Environment   // what features and commands see of this server
 	stopFeatures func()               // nil unless all features have started
 
 	started time.Time
-	restart *restart.Restarter // nil: this server is a part of another program
+	restart *process.Restarter // nil: this server is a part of another program
 
 	recoveryUs atomic.Int64 // when a recovery last told how far it is; 0: never
 
@@ -292,8 +292,8 @@ func (s *Server) startRuntime() {
 }
 
 // environment is what the commands see of this server.
-func (s *Server) environment(reg *auth.Registry) *command.Environment {
-	env := &command.Environment{
+func (s *Server) environment(reg *auth.Registry) *words.Environment {
+	env := &words.Environment{
 		Config: s.config, Runtime: s.runtime, View: s.view.Load, ClientAddress: s.ClientAddress,
 		SecureAddress: s.SecureClientAddress, Handshakes: s.client.handshakes.Running,
 		Board:  s.board,
@@ -303,7 +303,7 @@ func (s *Server) environment(reg *auth.Registry) *command.Environment {
 		Store:   s.store,
 		FS:      s.o.FS,
 		Connect: s.inside.Connect, ConnectWatcher: s.inside.ConnectWatcher,
-		Build:    command.Build{Version: Version, ZooKeeper: CompatVersion, Commit: Commit(), Text: VersionText(), Module: BuildModule()},
+		Build:    words.Build{Version: Version, ZooKeeper: CompatVersion, Commit: Commit(), Text: VersionText(), Module: BuildModule()},
 		Stages:   s.activeStages(),
 		Sizes:    s.store.Sizes,
 		LastSnap: s.store.LastSnapshot,

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/clients"
+	"github.com/troupekeeper/troupe/server/feature/clients"
 )
 
 // ExpireSessions ends the ensemble's sessions for which selected returns true, as if they had expired. It omits local sessions and those

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/output"
+	"github.com/troupekeeper/troupe/server/process"
 )
 
 // processSignals handles the signals of a dedicated server process. It keeps handling them until the process exits, so that a late
@@ -31,7 +31,7 @@ func processSignals(log *logOutput) (stop <-chan struct{}) {
 			case s == syscall.SIGHUP:
 				log.hangUp()
 			case s == syscall.SIGQUIT:
-				dumpGoroutines(output.Stderr())
+				dumpGoroutines(process.Stderr())
 			case !asked:
 				asked = true
 				close(stopping)
@@ -58,7 +58,7 @@ func (l *logOutput) hangUp() {
 }
 
 // dumpGoroutines prints the stack of each goroutine, as the JVM does with its threads.
-func dumpGoroutines(out *output.Writer) {
+func dumpGoroutines(out *process.OutputWriter) {
 	var text bytes.Buffer
 	now := time.Now().UTC().Format(logTimeFormat)
 	fmt.Fprintf(&text, "%s SIGQUIT: %d goroutines of process %d\n\n", now, runtime.NumGoroutine(), os.Getpid())

@@ -16,11 +16,11 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/codecs"
+	"github.com/troupekeeper/troupe/server/feature/extensions"
+	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -131,7 +131,7 @@ func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
 
 // recordedRoots returns the record of the codec reverse.
 func recordedRoots(m *servertest.Member) (roots string) {
-	for _, c := range codecs.Recorded(m.Server().Env()) {
+	for _, c := range extensions.RecordedCodecs(m.Server().Env()) {
 		roots += c.Path + " "
 	}
 	return roots
@@ -220,7 +220,7 @@ func TestANewCodecWithDifferentKeysEncodesNothing(t *testing.T) {
 func TestAServerWithoutATreeRequiresItsCodecs(t *testing.T) {
 	t.Parallel()
 	active, err := config.Default().ActiveStages([]custom.Spec{reversingCodec()})
-	got := codecs.Required(&command.Environment{Stages: active, View: func() *actors.View { return nil }})
+	got := extensions.RequiredCodecs(&words.Environment{Stages: active, View: func() *actors.View { return nil }})
 	if err != nil || !slices.Equal(got, []custom.CodecRecord{{ID: "reverse", Path: "/secret"}}) {
 		t.Errorf("got %v, %v", got, err)
 	}

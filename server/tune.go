@@ -8,7 +8,7 @@ import (
 	"runtime/metrics"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/internal/memory"
+	"github.com/troupekeeper/troupe/persistence/headroom"
 )
 
 // TuneRuntime fits Go's runtime to a process that does nothing but serve; Main does so, and troupe serve. It leaves alone
@@ -50,7 +50,7 @@ const softLimitPercent = 90
 
 // tuneSoftLimit makes the garbage collector free memory before the system kills the process. It keeps a limit that the operator has set.
 func tuneSoftLimit() {
-	available := memory.Available()
+	available := headroom.Available()
 	if available > 0 && os.Getenv("GOMEMLIMIT") == "" && debug.SetMemoryLimit(-1) == math.MaxInt64 {
 		debug.SetMemoryLimit(available / 100 * softLimitPercent)
 	}
@@ -64,7 +64,7 @@ func tuneMemory() {
 		debug.SetGCPercent(last)
 		afterEachCollection(func() {
 			live, scanned := liveHeap()
-			p := min(gcPercent(live, scanned), gcPercentWithin(live, memory.Available()))
+			p := min(gcPercent(live, scanned), gcPercentWithin(live, headroom.Available()))
 			if p != last { // to set it stops all goroutines for a moment
 				last = p
 				debug.SetGCPercent(p)

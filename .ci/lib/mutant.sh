@@ -8,7 +8,7 @@
 #
 # Gremlins reads the exit code: 0 for a survivor, 1 for a killed mutant and 2 for one that does not compile.
 #
-# The step mutation also calls this script itself, for the mutants of cmd/internal/operands, which share one test binary.
+# The step mutation also calls this script itself, for the mutants of cmd/tools/operands, which share one test binary.
 # That step sets MUTANT_ROOT (the checkout), MUTANT_PACKAGE, MUTANT_STATE (a directory) and MUTANT_PATH (PATH without this script).
 set -uo pipefail
 PATH=$MUTANT_PATH

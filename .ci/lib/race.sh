@@ -7,27 +7,26 @@ command -v "$(go env CC)" >/dev/null || skip "the race detector needs a C compil
 export CGO_ENABLED=1
 
 # The tests of the first package on a line run the code of the other packages, whose own tests are missing, slow or single-threaded.
-indirect='server/e2e actors actors/actortest actors/connection actors/request actors/stage cluster messages server/config server/loopback
-server/e2e persistence persistence/disk persistence/tree persistence/txnlog persistence/zookeeper
-server/e2e persistence/internal/logend persistence/internal/quarantine persistence/internal/smallfile
-server/e2e actors/internal/failover server/admin/access server/admin/command server/admin/probes server/restore
-server/e2e actors/actortest/testinput server/servertest
-server server/backup server/internal/feature server/internal/lineage server/join server/members
-server/client/internal/e2e server/client/clienttest
-server/client/internal/recipetest server/client/recipes
-actors/custom/internal/e2e actors/stagetest
+indirect='server/tests/e2e actors actors/actortest actors/connection actors/request actors/stage cluster messages server/config server/internal/loopback
+server/tests/e2e persistence persistence/disk persistence/tree persistence/txnlog persistence/zookeeper
+server/tests/e2e persistence/internal/logend persistence/internal/quarantine persistence/internal/smallfile
+server/tests/e2e actors/internal/failover server/internal/access server/admin/words server/feature/probes server/feature/restore
+server/tests/e2e actors/actortest/testinput server/servertest
+server server/feature/backup server/feature persistence/backup/lineage server/feature/join server/members
+server/tests/client server/client/clienttest
+server/tests/recipes server/client/recipes
+actors/tests actors/stagetest
 actors/security/tlsconfig actors/security/tlsconfig/certtest
-server/bucket server/servertest/buckettest
+persistence/bucket persistence/bucket/buckettest
 cluster/link cluster/link/linktest
-bench/load bench/benchtest
-bench/way bench/internal/bottleneck
-cmd/internal/wrap cmd/internal/job cmd/internal/cmdtest
-cmd/internal/troupe cmd/troupe/recovery actors/security/users server/internal/userstore server/internal/certwatch'
+bench/load bench/internal/benchtest
+cmd/internal/command/lock cmd/internal/cmdtest
+cmd/internal/command cmd/internal/command/recovery actors/security/users server/feature/users server/feature/monitor'
 # Of the package at the start of a line, only the named tests run.
 samples='server TestAllBeginOneEnsemble TestAnyMemberGivesBackups TestBackupsAreSavedOnTime
-server/transcript TestReadOnly
+server/tests/transcript TestReadOnly
 cluster/sim TestOperator
-cmd/internal/troupe TestSecurityRecipe TestStoredUsersInAnEnsemble TestStoredUsersOnAnOpenServer'
+cmd/internal/command TestSecurityRecipe TestStoredUsersInAnEnsemble TestStoredUsersOnAnOpenServer'
 # The longest tests run only without the race detector.
 slow='TestPanicsInAnEnsemble|TestPowerCutsWhileMembersChange|TestThePeerPanics|TestRebuildablePanics|TestMajorityLost|TestGrow'
 slow+='|TestCompareAnEnsemble|TestChartsOutliveAMember'
@@ -38,7 +37,7 @@ slow+='|TestReasonsReachEveryMember|TestRejectionsAreLoggedAtALimitedRate|TestEn
 # in_part reports whether the tests of a package belong to this step.
 in_part() { # directory
 	case $1 in
-	cmd/internal/troupe) [ "${part:?}" = server ] ;; # its sample runs the server's stored users and certificates
+	cmd/internal/command) [ "${part:?}" = server ] ;; # its sample runs the server's stored users and certificates
 	bench | bench/* | cluster/sim | cmd | cmd/*) [ "$part" = tools ] ;;
 	*) [ "$part" = server ] ;;
 	esac

@@ -7,7 +7,7 @@ trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
 # need_apt, accepts, serves, free_port and free_ports come from the interop suites.
 export INTEROP_TMP=$CI_TEMP
 # shellcheck source=/dev/null
-. server/interop/lib.sh
+. server/tests/interop/lib.sh
 
 # Steps use the settings of the shipped binary, so each package is compiled once. With -trimpath, Go's build cache also serves other
 # clones and copies of the tree. The caller's GOFLAGS are replaced, because they could select fewer tests. The tag adds the slow tests.

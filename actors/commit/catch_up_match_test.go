@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/internal/failover"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -17,7 +16,8 @@ func requestOf(id messages.RequestID, op messages.OpCode, xid int32) messages.Re
 func TestTransactionIsMatchedWithItsRequest(t *testing.T) {
 	const set, open, end = messages.OpSetData, messages.OpCreateSession, messages.OpCloseSession
 	type requests = []messages.Request
-	sync, reconnect := requestOf(1, messages.OpSync, 5), handshake.Answer{Kind: handshake.ResumeLocal}.Request(testConn+1, testSession, 3)
+	sync := requestOf(1, messages.OpSync, 5)
+	reconnect := stage.HandshakeAnswer{Kind: stage.ResumeLocal}.Request(testConn+1, testSession, 3)
 	for name, c := range map[string]struct {
 		waiting  requests
 		rejected messages.RequestID

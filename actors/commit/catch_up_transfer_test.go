@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/internal/failover"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -25,10 +24,10 @@ func TestTransferMatchesNoTransaction(t *testing.T) {
 
 // A new leader cannot confirm what a failed one has decided about a global session.
 func TestFailoverAbandonsPendingReconnects(t *testing.T) {
-	for kind, global := range map[handshake.Kind]bool{handshake.Resume: true, handshake.Refuse: true, handshake.ResumeLocal: false} {
+	for kind, global := range map[stage.HandshakeKind]bool{stage.Resume: true, stage.Refuse: true, stage.ResumeLocal: false} {
 		for _, transferred := range []bool{false, true} {
 			c := New(messages.MakeZxid(1, 5))
-			c.Submit([]messages.Request{handshake.Answer{Kind: kind}.Request(1, 7, 1)})
+			c.Submit([]messages.Request{stage.HandshakeAnswer{Kind: kind}.Request(1, 7, 1)})
 			abandoned := c.catchUp(&failover.CatchUp{CatchUp: stage.CatchUp{Transferred: transferred}}, func(messages.ConnID) bool { return true })
 			if got, want := len(abandoned) == 1, global && !transferred; got != want {
 				t.Errorf("kind %d with Transferred = %v: abandoned = %v, want %v", kind, transferred, got, want)

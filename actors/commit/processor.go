@@ -7,8 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/failover"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
-	"github.com/troupekeeper/troupe/actors/internal/rejection"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -231,7 +230,7 @@ func (c *Processor) Completed(items []messages.Completion) {
 // reached handles an outcome whose preceding transactions have all passed.
 func (c *Processor) reached(q *sessionQueue, outcome *messages.Completion) {
 	c.settle(q)
-	if rejection.HasPlace(outcome) && c.byRequest.get(outcome.Ticket) != nil {
+	if stage.RejectionHasPlace(outcome) && c.byRequest.get(outcome.Ticket) != nil {
 		c.due = append(c.due, outcome.Ticket)
 	}
 }
@@ -320,7 +319,7 @@ func (c *Processor) Resubmit(alive func(messages.ConnID) bool) []messages.Reques
 			switch r := item.request; {
 			case r.Ticket == 0 || item.outcome != nil:
 			case r.Op == messages.OpReattach:
-				items = append(items, handshake.Barrier(&r))
+				items = append(items, stage.Barrier(&r))
 			default:
 				items = append(items, r)
 			}

@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -67,11 +66,11 @@ func TestEachCompletionOfAMessageIsHandled(t *testing.T) {
 // The leader knows nothing of the answers to handshakes, so their barriers are resubmitted in their place.
 func TestResubmitOmitsReadsAndTranslatesHandshakes(t *testing.T) {
 	p := New(7)
-	open := handshake.Answer{Kind: handshake.OpenLocal}.Request(1, 1, 1)
-	resume := handshake.Answer{Kind: handshake.Resume}.Request(2, 2, 2)
+	open := stage.HandshakeAnswer{Kind: stage.OpenLocal}.Request(1, 1, 1)
+	resume := stage.HandshakeAnswer{Kind: stage.Resume}.Request(2, 2, 2)
 	submit(p, open, readOf(1), resume)
 	got := p.Resubmit(func(messages.ConnID) bool { return true })
-	if want := []messages.Request{stage.QuorumCheck(&open), handshake.Barrier(&resume)}; !reflect.DeepEqual(got, want) {
+	if want := []messages.Request{stage.QuorumCheck(&open), stage.Barrier(&resume)}; !reflect.DeepEqual(got, want) {
 		t.Errorf("resubmitted %+v, want %+v", got, want)
 	}
 }

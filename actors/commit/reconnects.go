@@ -2,7 +2,7 @@ package commit
 
 import (
 	"github.com/troupekeeper/troupe/actors/internal/failover"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -15,8 +15,8 @@ func (c *Processor) withdrawAnswers() {
 		if r.Op != messages.OpReattach || c.abandoned[r.Conn] {
 			return
 		}
-		switch answer := handshake.AnswerOf(r); {
-		case answer.Kind != handshake.Resume && answer.Kind != handshake.Refuse: // the session is local
+		switch answer := stage.HandshakeAnswerOf(r); {
+		case answer.Kind != stage.Resume && answer.Kind != stage.Refuse: // the session is local
 		case len(answer.Password) == 0:
 			c.abandon(r, "the leader that has checked the session has failed")
 		default:

@@ -9,7 +9,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/family"
-	"github.com/troupekeeper/troupe/actors/internal/stagetrace"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -36,7 +35,7 @@ type wrapperActor struct {
 	place   place
 	core    wrapper
 	stats   *Stats
-	trace   stagetrace.Observer
+	trace   stage.DeliveryObserver
 	history *family.History
 
 	runner     *runner
@@ -61,7 +60,7 @@ func (s Active) Wrapper(index int) func(env *stage.Env) actor.Actor { return new
 // newWrapper makes the wrapper of a stage, which is the index-th of its place.
 func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 	return func(env *stage.Env) actor.Actor {
-		a := &wrapperActor{env: env, stage: st, stats: BoardOf(env.Runtime).of(st), trace: stagetrace.Get(env.Runtime)}
+		a := &wrapperActor{env: env, stage: st, stats: BoardOf(env.Runtime).of(st), trace: stage.DeliveryObserverOf(env.Runtime)}
 		if st.Policy == Refuse && st.Place != stage.AfterCommit {
 			a.core.policy = messages.ErrSystemError
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -90,7 +90,7 @@ func (g *gate) supersedes(r *messages.Request) bool {
 	switch {
 	case r.Op == messages.OpCloseSession && r.Conn == 0:
 		return g.inside.has(uint64(r.Session))
-	case r.Op == messages.OpSync && r.Local && handshake.IsBarrier(r) && g.inside.has(uint64(r.Session)):
+	case r.Op == messages.OpSync && r.Local && stage.IsBarrier(r) && g.inside.has(uint64(r.Session)):
 		for e := range g.a.core.line(uint64(r.Session)) {
 			if old := e.request(); old != nil && (!old.Local || old.Origin != r.Origin) {
 				return false

@@ -11,7 +11,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/stagetrace"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -130,7 +129,7 @@ var ErrLogBehind = errors.New("this server's log is behind its tree")
 // until f returns false. It blocks while it reads the disk. The error is ErrNoHistory if the log begins too late, and
 // ErrLogBehind if it ends too early at the moment.
 func (e *Env) History(after messages.Zxid, f func(*messages.Proposal) bool) error {
-	trace := stagetrace.Get(e.env.Runtime)
+	trace := stage.DeliveryObserverOf(e.env.Runtime)
 	return readHistory(e.env.Store, after, e.LastZxid(), func(txn *messages.Proposal) bool {
 		trace.Delivered(e.ID, txn.Header.Zxid, txn.Header.Zxid)
 		return f(txn)

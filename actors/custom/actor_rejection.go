@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // rejection returns the explanation that accompanies the error code of a rejected item.
@@ -16,23 +17,24 @@ func (a *wrapperActor) rejection(i *Item) *messages.Rejection {
 
 // logRejections logs rejected items. Clients can cause any number of rejections, so the rate is limited.
 func (a *wrapperActor) logRejections(items []*Item) {
-	limited, text := engine.Limited(a.env.Runtime), "stage "+a.stage.ID+" rejected a request"
+	limited := engine.Limited(a.env.Runtime)
+	s := "stage " + a.stage.ID + " rejected a request"
 	if items[0].reply != nil {
-		text = "stage " + a.stage.ID + " rejected a reply"
+		s = "stage " + a.stage.ID + " rejected a reply"
 	}
 	for _, i := range items {
-		line := limited.On(&a.env.Log, zerolog.InfoLevel, text)
+		line := limited.On(&a.env.Log, zerolog.InfoLevel, s)
 		if line == nil {
 			continue
 		}
 		line.Stringer("operation", i.Op()).Stringer("session", i.Session()).Str("code", i.verdict.Error())
 		if path := i.Path(); path != "" {
-			line.Str("path", messages.Printable(path[:min(len(path), maxLoggedPath)]))
+			line.Str("path", text.Printable(path[:min(len(path), maxLoggedPath)]))
 		}
 		if reason := a.rejection(i).Reason; reason != "" && !a.mayQuotePlain(i) {
-			line.Str("reason", messages.Printable(reason))
+			line.Str("reason", text.Printable(reason))
 		}
-		line.Msg(text)
+		line.Msg(s)
 	}
 }
 

@@ -208,7 +208,7 @@ func (m *Metrics) ResetServer() {
 	m.resetProposals()
 }
 
-// StageMetrics are what the stages of a pipeline measure of themselves. ZooKeeper has a name for each (server/admin/command). Times are
+// StageMetrics are what the stages of a pipeline measure of themselves. ZooKeeper has a name for each (server/admin/words). Times are
 // in microseconds, numbers are those of one batch unless the comment says otherwise.
 type StageMetrics struct {
 	PrepQueueTime Summary // of a request, from the stage before until prep looks at it

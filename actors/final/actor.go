@@ -11,7 +11,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
-	"github.com/troupekeeper/troupe/actors/internal/steps"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -33,7 +32,7 @@ type finalActor struct {
 	over  bool           // the tree is wrong: nothing of it is shown any more
 
 	watchers watchReporter
-	steps    steps.Runner
+	steps    engine.StepRunner
 	reading  bool // a message for the next step of the long reads is on its way
 
 	sorting engine.Timer // for sortMore; nil: no children have to be put in order
@@ -60,7 +59,7 @@ func NewStage(env *stage.Env) actor.Actor {
 		engine.Limited(env.Runtime).On(&env.Log, zerolog.WarnLevel, excessReason).Str("client", env.Conns.Remote(r.Conn)).
 			Stringer("session", r.Session).Msg("connection closed: " + excessReason)
 	}
-	a.core.stepSize = cmp.Or(env.Options.StepSize, steps.DefaultSize)
+	a.core.stepSize = cmp.Or(env.Options.StepSize, engine.DefaultStepSize)
 	if a.reads != nil {
 		a.reads.stepSize.Store(int64(a.core.stepSize))
 	}

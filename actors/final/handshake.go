@@ -2,26 +2,26 @@ package final
 
 import (
 	"github.com/troupekeeper/troupe/actors/internal/failover"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
 // answerHandshake sends the answer to a connect request that has waited in the commit processor. code is the result of its barrier.
 func (cp *completer) answerHandshake(c *connState, r *messages.Request, code messages.ErrCode) {
-	answer := handshake.AnswerOf(r)
+	answer := stage.HandshakeAnswerOf(r)
 	ready := &messages.SessionReady{Conn: c.id, Session: r.Session, Timeout: answer.Timeout, Password: answer.Password}
 	switch {
 	case code == failover.ErrCheckAgain: // another answer follows
-	case code != messages.ErrOK && answer.Kind == handshake.OpenLocal:
+	case code != messages.ErrOK && answer.Kind == stage.OpenLocal:
 		cp.replies.send(messages.SlotRequest, &messages.SessionClosed{Session: r.Session}) // which closes the connection
 	case code != messages.ErrOK:
 		reason := "cannot reattach the session: " + code.Error()
 		cp.replies.send(messages.SlotConn, &messages.CloseConn{Conn: c.id, Why: messages.EndRefused, Reason: reason})
-	case answer.Kind == handshake.Refuse:
+	case answer.Kind == stage.Refuse:
 		cp.replies.send(messages.SlotConn, &messages.SessionRefused{Conn: c.id})
-	case answer.Kind == handshake.Resume:
+	case answer.Kind == stage.Resume:
 		cp.resumeSession(ready)
-	case answer.Kind == handshake.OpenLocal:
+	case answer.Kind == stage.OpenLocal:
 		cp.replies.ops.answered(messages.OpCreateSession, code)
 		cp.replies.send(messages.SlotLocal, &messages.SessionOpened{Session: r.Session, Timeout: ready.Timeout}) // its timeout starts now
 		fallthrough

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 const (
@@ -204,7 +205,7 @@ func (s *reading) fits(more int) bool {
 }
 
 func (s *reading) tooLarge() messages.ErrCode {
-	return s.refuse(fmt.Errorf("the reply would exceed %s; read fewer nodes in one request", messages.FormatSize(int64(s.limit))))
+	return s.refuse(fmt.Errorf("the reply would exceed %s; read fewer nodes in one request", text.FormatSize(int64(s.limit))))
 }
 
 // refuse logs why a read is refused and returns its error code. A marshalling error would make ClickHouse drop its session and repeat

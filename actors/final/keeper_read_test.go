@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // readsKit is a processor with keeper.compatible and one client.
@@ -232,7 +233,7 @@ func TestKeeperRepliesAboveTheLimit(t *testing.T) {
 	}
 	_, code := k.list(messages.OpFilteredListWithStats, jute.ListRequest{Path: []byte("/a"), WithData: true, Watch: true})
 	k.want([]any{code, k.f.watches.table.All(), k.logged}, []any{messages.ErrBadArguments, 0,
-		[]string{"the reply would exceed " + messages.FormatSize(5*lendAbove/2) + "; read fewer nodes in one request"}})
+		[]string{"the reply would exceed " + text.FormatSize(5*lendAbove/2) + "; read fewer nodes in one request"}})
 	get := pathPart(messages.OpGetData, "/a/x", false)
 	results := k.multi(get, get, get, pathPart(messages.OpExists, "/a", false))
 	k.want([]any{len(results[1].Value), results[2].Err, results[3].Err}, []any{lendAbove, messages.ErrBadArguments, messages.ErrOK})

@@ -3,7 +3,7 @@ package final
 import (
 	"slices"
 
-	"github.com/troupekeeper/troupe/actors/internal/rejection"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -71,7 +71,7 @@ func (sc *scheduler) blocked(d *messages.Delivery) bool {
 // cannotBeHeld reports whether a delivery is a transaction, a rejection that must precede the next transaction, or the end of a local
 // session.
 func cannotBeHeld(d *messages.Delivery) bool {
-	return d.Proposal != nil || rejection.HasPlace(d.Refusal) || (d.Refusal == nil && d.Request.Op == messages.OpCloseSession)
+	return d.Proposal != nil || stage.RejectionHasPlace(d.Refusal) || (d.Refusal == nil && d.Request.Op == messages.OpCloseSession)
 }
 
 // overtakeBlocked serves the reads that need not wait for earlier deliveries, and returns their number. It replaces each of them by the

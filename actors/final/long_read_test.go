@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
-	"github.com/troupekeeper/troupe/actors/internal/steps"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -187,7 +187,7 @@ func TestLongReadKeepsItsValuesAcrossOtherReplies(t *testing.T) {
 
 func TestListingIsLongByItsBytesUntilItIsCached(t *testing.T) {
 	k := newReadsKit(t)
-	k.f.stepSize = steps.DefaultSize
+	k.f.stepSize = engine.DefaultStepSize
 	r := messages.Request{Op: messages.OpGetChildren, Body: (&jute.PathWatch{Path: []byte("/a")}).Append(nil)}
 	k.create("/a", "", messages.PermAll)
 	for _, letter := range []string{"x", "y"} {

@@ -10,7 +10,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/engine/timeline"
-	"github.com/troupekeeper/troupe/actors/internal/steps"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -25,7 +24,7 @@ type prepActor struct {
 	postponed   []any            // requests waiting for the transfer to end or for more proposals to be applied, and later changes of owner
 	rejection   error            // why the last reconfiguration was rejected
 	readmission readmission
-	steps       steps.Runner
+	steps       engine.StepRunner
 	reading     bool          // the actor holds the tree's read lock
 	accepted    *acceptedTxns // nil without custom stages at BeforeProposal
 }
@@ -49,7 +48,7 @@ func newPrepActor(env *stage.Env) *prepActor {
 	a := &prepActor{env: env, warned: map[string]int64{}}
 	a.core = New(env.Options.Prep, env.Auth, env.Tree.LastZxid(), a.overQuota)
 	a.core.OnLimit(env.LogLimit)
-	a.core.pending.pace = pace{size: cmp.Or(env.Options.StepSize, steps.DefaultSize), pause: a.pause, aside: a.aside}
+	a.core.pending.pace = pace{size: cmp.Or(env.Options.StepSize, engine.DefaultStepSize), pause: a.pause, aside: a.aside}
 	a.core.panicked, a.core.refusal = a.panicked, custom.NewCodecGuard(env)
 	a.core.stageNodes = custom.ProtectedNodes(env)
 	a.core.neverUsedMs = env.Options.Sweep.NeverUsed.Milliseconds()

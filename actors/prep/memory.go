@@ -6,6 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -185,9 +186,9 @@ func (p *Processor) rejectForMemory(r *messages.Request, c *messages.Completion)
 	stage.RejectForMemory(c)
 	if limit := p.opts.MemoryLimit(); p.overLimit != nil && p.memory.holder.lowered {
 		p.overLimit(r, fmt.Errorf("a subtree whose nodes and names exceed its byte quota may not use the last 10%% of the memory limit of %s",
-			messages.FormatSize(limit)))
+			text.FormatSize(limit)))
 	} else if p.overLimit != nil {
-		p.overLimit(r, fmt.Errorf("%w: the limit is %s", stage.ErrMemoryLimit, messages.FormatSize(limit)))
+		p.overLimit(r, fmt.Errorf("%w: the limit is %s", stage.ErrMemoryLimit, text.FormatSize(limit)))
 	}
 }
 

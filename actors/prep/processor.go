@@ -8,7 +8,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/clientcode"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -256,7 +255,7 @@ func (p *Processor) sync(r *messages.Request) {
 	}
 	request := messages.SyncRequest{Server: r.Origin, Ticket: r.Ticket}
 	switch {
-	case handshake.IsBarrier(r):
+	case stage.IsBarrier(r):
 		request.After = min(p.lastWrites.of(r.Session), p.last)
 	case r.Op == messages.OpSync:
 		request.After = p.last

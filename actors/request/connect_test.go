@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -41,7 +41,7 @@ func TestLeaderReceivesThePassword(t *testing.T) {
 
 // Both answers wait for a sync, but only a valid session makes this server its owner and accepts further requests.
 func TestAnswerToAReconnectWaitsForTheLeader(t *testing.T) {
-	for valid, kind := range map[bool]handshake.Kind{true: handshake.Resume, false: handshake.Refuse} {
+	for valid, kind := range map[bool]stage.HandshakeKind{true: stage.Resume, false: stage.Refuse} {
 		p := newMember()
 		reattach(p, 2, 7)
 		wantSent(t, p, "conn: close 1", "leader: revalidate 7 for 2")
@@ -50,7 +50,7 @@ func TestAnswerToAReconnectWaitsForTheLeader(t *testing.T) {
 		if len(out) != 2 || len(commits) != 1 || len(preps) != 1 {
 			t.Fatalf("valid=%v: sent %v", valid, out)
 		}
-		if got := handshake.AnswerOf(&commits[0]); got.Kind != kind || got.Timeout != 4000 {
+		if got := stage.HandshakeAnswerOf(&commits[0]); got.Kind != kind || got.Timeout != 4000 {
 			t.Errorf("valid=%v: the answer is %+v", valid, got)
 		}
 		if r := preps[0]; r.Op != messages.OpSync || r.Ticket != commits[0].Ticket || r.Session != 7 || r.Local == valid {

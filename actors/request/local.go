@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -34,7 +33,7 @@ func (p *Processor) openLocal(m *messages.Connect) {
 		return
 	}
 	p.out = p.out.To(messages.SlotLocal, &messages.SessionOpened{Session: id, Timeout: s.timeout})
-	p.answerHandshake(m.Conn, id, handshake.Answer{Kind: handshake.OpenLocal, Timeout: s.timeout, Password: s.password})
+	p.answerHandshake(m.Conn, id, stage.HandshakeAnswer{Kind: stage.OpenLocal, Timeout: s.timeout, Password: s.password})
 }
 
 // reattachLocal gives a client its local session back, with a new timeout. No other server knows the session, but its earlier writes may
@@ -51,7 +50,7 @@ func (p *Processor) reattachLocal(m *messages.Connect, s *localSession) {
 		return
 	}
 	p.out = p.out.To(messages.SlotLocal, &messages.SessionOpened{Session: m.Session, Timeout: s.timeout})
-	p.answerHandshake(m.Conn, m.Session, handshake.Answer{Kind: handshake.ResumeLocal, Timeout: s.timeout, Password: s.password})
+	p.answerHandshake(m.Conn, m.Session, stage.HandshakeAnswer{Kind: stage.ResumeLocal, Timeout: s.timeout, Password: s.password})
 }
 
 // ready tells the tracker of a local session's timeout before the client can touch the session.

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -86,7 +85,7 @@ func TestLocalSessionIsTakenUpWithItsPasswordOnly(t *testing.T) {
 	}
 	answer := actortest.Sent[*messages.Requests](out, messages.SlotCommit)[0].Items[0]
 	barrier := actortest.Sent[*messages.Requests](out, messages.SlotPrep)[0].Items[0]
-	if handshake.AnswerOf(&answer).Kind != handshake.ResumeLocal || barrier.Op != messages.OpSync || !barrier.Local {
+	if stage.HandshakeAnswerOf(&answer).Kind != stage.ResumeLocal || barrier.Op != messages.OpSync || !barrier.Local {
 		t.Errorf("the answer is %+v, and waits for %+v", answer, barrier)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -279,7 +278,7 @@ func (p *Processor) newID() messages.SessionID {
 
 // Revalidated takes the tracker's answer about a session that a client wants to reattach.
 func (p *Processor) Revalidated(m *messages.Revalidated) {
-	answer := handshake.Answer{Kind: handshake.Resume, Timeout: m.Timeout}
+	answer := stage.HandshakeAnswer{Kind: stage.Resume, Timeout: m.Timeout}
 	if ask := p.revalidating[m.Session]; ask != nil && ask.Conn == m.Conn {
 		answer.Password = ask.Password
 		delete(p.revalidating, m.Session)
@@ -289,7 +288,7 @@ func (p *Processor) Revalidated(m *messages.Revalidated) {
 		return // meanwhile another connection has the session, or this one has ended
 	}
 	if !m.Valid {
-		answer.Kind = handshake.Refuse
+		answer.Kind = stage.Refuse
 		delete(p.bound, m.Session)
 	}
 	p.answerHandshake(m.Conn, m.Session, answer)
@@ -297,18 +296,18 @@ func (p *Processor) Revalidated(m *messages.Revalidated) {
 
 // answerHandshake sends the answer to a connect request through the pipeline, behind the session's earlier requests. Package handshake
 // explains why.
-func (p *Processor) answerHandshake(conn messages.ConnID, session messages.SessionID, answer handshake.Answer) {
+func (p *Processor) answerHandshake(conn messages.ConnID, session messages.SessionID, answer stage.HandshakeAnswer) {
 	p.lastRequest++
 	r := answer.Request(conn, session, p.lastRequest)
 	p.toCommit(&r)
 	if !p.ensemble {
 		p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket})
-		if p.notify && answer.Kind == handshake.Resume { // in an ensemble, the leader's session tracker sends this
+		if p.notify && answer.Kind == stage.Resume { // in an ensemble, the leader's session tracker sends this
 			p.notices = append(p.notices, &messages.SessionOwnership{Session: session})
 		}
 		return
 	}
-	barrier := handshake.Barrier(&r)
+	barrier := stage.Barrier(&r)
 	p.toPrep(&barrier)
 }
 

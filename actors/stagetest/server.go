@@ -20,7 +20,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/family"
-	"github.com/troupekeeper/troupe/actors/internal/stagetrace"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -124,7 +123,7 @@ func (s *Server) assemble() error {
 			s.options.histories.Store(fmt.Sprintf("stage %s on server %d", active.ID, s.id), family.HistoryOf(s.rt, active.ID))
 		}
 	}
-	stagetrace.Set(s.rt, s.deliveries.add)
+	stage.SetDeliveryObserver(s.rt, s.deliveries.add)
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		return err

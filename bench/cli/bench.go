@@ -18,9 +18,9 @@ import (
 	"github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
-	"github.com/troupekeeper/troupe/bench/screen"
 	protocol "github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/connect"
+	"github.com/troupekeeper/troupe/server/tool/connect"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 const (

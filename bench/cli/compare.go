@@ -20,10 +20,10 @@ import (
 	"github.com/troupekeeper/troupe/bench/compare"
 	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/orphan"
-	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/server/tool/orphan"
+	"github.com/troupekeeper/troupe/server/tool/screen"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 // compareFlags are what the comparison has beyond its configuration.

@@ -17,9 +17,9 @@ import (
 	"github.com/troupekeeper/troupe/bench/compare"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
-	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/tool/screen"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 // report prints the tables, and writes them, the raw results, the page and the
@@ -100,8 +100,8 @@ func (f *compareFlags) printSaved(c *cobra.Command) error {
 		failed = errors.New("the saved run failed or was interrupted")
 	}
 	f.judge(saved)
-	var text strings.Builder
-	_ = saved.WriteTextWithin(&text, screen.Width(c.OutOrStdout())) // A Builder does not fail.
-	_, err = io.WriteString(c.OutOrStdout(), messages.PrintableLines(text.String()))
+	var s strings.Builder
+	_ = saved.WriteTextWithin(&s, screen.Width(c.OutOrStdout())) // A Builder does not fail.
+	_, err = io.WriteString(c.OutOrStdout(), text.PrintableLines(s.String()))
 	return errors.Join(unlessPipeClosed(err), failed)
 }

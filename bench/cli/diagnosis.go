@@ -13,7 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/internal/bottleneck"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
-	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // discoveryTimeout limits the search for the servers that give a diagnosis.

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/internal/diff"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 const regressionFlag = "fail-on-regression"
@@ -66,7 +66,7 @@ func (f *flags) diff(c *cobra.Command, files []string) error {
 	a, errA := readResults(c, files[0], diff.Read)
 	b, errB := readResults(c, files[1], diff.Read)
 	if err := errors.Join(errA, errB); err != nil {
-		return errors.New(messages.PrintableLines(err.Error()))
+		return errors.New(text.PrintableLines(err.Error()))
 	}
 	d := diff.Of(a, b)
 	var regression error

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // leaderTimeout limits each attempt of an ordinary run to identify or reach the leader, because silent members delay both.

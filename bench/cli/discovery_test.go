@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // ensembleStub responds for the members a, b and c, of which c leads. It never responds to the silent request.

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // The times of one step of --find-rate, unless --duration and --warmup are given.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // leftovers tracks the znodes that a command has on the server. A scenario does not delete its keys, so that the next run can reuse them.
@@ -107,9 +107,9 @@ func (f *flags) newConn() *owned.Conn {
 
 // cleanupCommand returns the command line that deletes the benchmark's znodes below root, which includes any chroot. It contains no secret.
 func (f *flags) cleanupCommand(c *cobra.Command, root string) string {
-	line := "troupe bench clean -s " + messages.ShellWord(strings.Join(f.cfg.Servers, ",")) + f.access.Repeat()
+	line := "troupe bench clean -s " + text.ShellWord(strings.Join(f.cfg.Servers, ",")) + f.access.Repeat()
 	if root != load.DefaultConfig().Keys.Root {
-		line += " --root " + messages.ShellWord(root)
+		line += " --root " + text.ShellWord(root)
 	}
 	if given, ok := c.Flags().Lookup("auth").Value.(cobra.SliceValue); ok {
 		for _, credential := range given.GetSlice() {
@@ -117,7 +117,7 @@ func (f *flags) cleanupCommand(c *cobra.Command, root string) string {
 			if proof, _, _ = strings.Cut(proof, ":"); scheme != "digest" { // digest:USER prompts for the password
 				proof = "CREDENTIAL"
 			}
-			line += " --auth " + messages.ShellWord(scheme+":"+proof)
+			line += " --auth " + text.ShellWord(scheme+":"+proof)
 		}
 	}
 	return line
@@ -156,7 +156,7 @@ func (f *flags) clean(c *cobra.Command) error {
 	removed, err := conn.Remove(ctx, root)
 	progress.Done()
 	if errors.Is(err, context.Canceled) {
-		return fmt.Errorf("interrupted after deleting %s", messages.Plural(removed.Deleted, "znode"))
+		return fmt.Errorf("interrupted after deleting %s", text.Plural(removed.Deleted, "znode"))
 	}
 	if err != nil || f.quiet {
 		return err

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/bench/internal/merge"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/bench/internal/diff"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 func mergeCommand() *cobra.Command {
@@ -43,17 +43,17 @@ func (f *flags) merge(c *cobra.Command, names []string) error {
 	if err := errors.Join(f.checkResultFiles(c), f.checkNotInput(names)); err != nil {
 		return wrongUse(err)
 	}
-	var files []merge.File
+	var files []diff.File
 	for _, name := range names {
-		file, err := readResults(c, name, merge.Read)
+		file, err := readResults(c, name, diff.ReadFile)
 		if err != nil {
-			return errors.New(messages.Printable(err.Error()))
+			return errors.New(text.Printable(err.Error()))
 		}
 		files = append(files, file)
 	}
-	results, err := merge.Files(files)
+	results, err := diff.Merge(files)
 	if err != nil {
-		return errors.New(messages.Printable(err.Error()))
+		return errors.New(text.Printable(err.Error()))
 	}
 	failed := f.write(c, results, "")
 	for _, r := range results {
@@ -61,7 +61,7 @@ func (f *flags) merge(c *cobra.Command, names []string) error {
 			if r.Conclusion != nil {
 				err = concluded(err)
 			}
-			failed = errors.Join(failed, errors.New(messages.PrintableLines(err.Error())))
+			failed = errors.Join(failed, errors.New(text.PrintableLines(err.Error())))
 		}
 	}
 	return failed

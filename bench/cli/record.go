@@ -18,13 +18,13 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/sys/unix"
 
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
-	"github.com/troupekeeper/troupe/bench/internal/record"
-	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/bench/internal/replay"
+	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/connect"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/server/tool/connect"
+	"github.com/troupekeeper/troupe/server/tool/screen"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 const (
@@ -112,9 +112,9 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 	}
 	ctx, stop := interruptible(c)
 	defer stop()
-	newProxy := record.New
+	newProxy := replay.NewProxy
 	if strings.HasSuffix(strings.ToLower(name), ".gz") {
-		newProxy = record.NewCompressed
+		newProxy = replay.NewCompressedProxy
 	}
 	proxy, err := newProxy(servers, out)
 	if err != nil {
@@ -221,35 +221,35 @@ func createRecording(c *cobra.Command, name string, force bool) (out io.Writer, 
 	return file, func() error { return errors.Join(file.Sync(), file.Close()) }, nil
 }
 
-func recordStatus(s record.Status) string {
-	text := fmt.Sprintf("%s of %s (%s)", messages.Plural(s.Requests, "request"), messages.Plural(s.Sessions, "connection"),
-		messages.FormatSize(s.Bytes))
+func recordStatus(s replay.ProxyStatus) string {
+	str := fmt.Sprintf("%s of %s (%s)", text.Plural(s.Requests, "request"), text.Plural(s.Sessions, "connection"),
+		text.FormatSize(s.Bytes))
 	if s.Dropped > 0 {
-		text += fmt.Sprintf(", %s dropped", messages.Plural(s.Dropped, "entry"))
+		str += fmt.Sprintf(", %s dropped", text.Plural(s.Dropped, "entry"))
 	}
 	if s.TLS > 0 {
-		text += fmt.Sprintf(", %d TLS connections not recorded", s.TLS)
+		str += fmt.Sprintf(", %d TLS connections not recorded", s.TLS)
 	}
-	return text
+	return str
 }
 
 // unservedClients returns the end of a status line, which is empty if a server has served every client.
-func unservedClients(s record.Status) (text string) {
-	add := func(f record.Failures, what string) {
+func unservedClients(s replay.ProxyStatus) (str string) {
+	add := func(f replay.ProxyFailures, what string) {
 		if f.Count > 0 {
-			text += fmt.Sprintf("; %s %s", messages.Plural(f.Count, "connection"), what)
+			str += fmt.Sprintf("; %s %s", text.Plural(f.Count, "connection"), what)
 		}
 	}
 	add(s.Refused, "refused by the server (check maxClientCnxns)")
 	add(s.Unreachable, "closed because no server was reachable")
 	add(s.Unanswered, "not answered in time")
-	return text
+	return str
 }
 
 // followRecording shows progress and warnings until done is closed, and returns the final status. A warning is repeated only if more
 // clients are affected, and at most once per recordWarningInterval.
-func followRecording(ctx context.Context, proxy *record.Proxy, done <-chan struct{}, stderr io.Writer, progress *screen.Progress,
-) record.Status {
+func followRecording(ctx context.Context, proxy *replay.Proxy, done <-chan struct{}, stderr io.Writer, progress *screen.Progress,
+) replay.ProxyStatus {
 	defer progress.Done()
 	ticker := time.NewTicker(recordStatusInterval)
 	defer ticker.Stop()
@@ -262,7 +262,7 @@ func followRecording(ctx context.Context, proxy *record.Proxy, done <-chan struc
 		}
 	}
 	counts, times := map[string]int64{}, map[string]time.Time{}
-	repeat := func(f record.Failures, format string) {
+	repeat := func(f replay.ProxyFailures, format string) {
 		if f.Count > counts[format] && time.Since(times[format]) >= recordWarningInterval {
 			counts[format], times[format], warned[format] = f.Count, time.Now(), false
 			warn(true, format, f.Count, f.Last)
@@ -285,7 +285,7 @@ func followRecording(ctx context.Context, proxy *record.Proxy, done <-chan struc
 		warn(s.TLS > 0, "a client uses TLS; its traffic is forwarded, but cannot be recorded")
 		warn(s.Undecoded > 0, "a connection has a frame that cannot be decoded; the rest of its traffic is forwarded, but not recorded")
 		repeat(s.Refused, "the server refused a client (%d so far): %v; it may not be serving, or has reached maxClientCnxns "+
-			"(60 by default), which all clients of the proxy share; to lift the limit, "+connlimit.Remedy)
+			"(60 by default), which all clients of the proxy share; to lift the limit, "+wire.ConnLimitRemedy)
 		repeat(s.Unreachable, "a client was disconnected because no server is reachable (%d so far): %v; check --servers")
 		repeat(s.Diverted, "a server is unreachable, so a client was forwarded to another one (%d so far): %v")
 		repeat(s.Unanswered, "the server does not answer a new client (%d so far): %v")
@@ -293,6 +293,6 @@ func followRecording(ctx context.Context, proxy *record.Proxy, done <-chan struc
 		if stopped {
 			return s
 		}
-		progress.Show("recorded %s; %s open%s", recordStatus(s), messages.Plural(s.Connections, "connection"), unservedClients(s))
+		progress.Show("recorded %s; %s open%s", recordStatus(s), text.Plural(s.Connections, "connection"), unservedClients(s))
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 const maxCopies = 1000

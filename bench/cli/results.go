@@ -15,9 +15,9 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
-	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/tool/screen"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 // resultFile returns the target for a file of results. A measurement cannot be repeated exactly, so previous results are kept.
@@ -51,9 +51,9 @@ func readResults[T any](c *cobra.Command, name string, read func(name string, in
 	defer in.Close()
 	const maxBytes = 256 << 20
 	if in.Size() > maxBytes {
-		return none, fmt.Errorf("read %s: file too large: the maximum is %s", in.Name, messages.FormatSize(maxBytes))
+		return none, fmt.Errorf("read %s: file too large: the maximum is %s", in.Name, text.FormatSize(maxBytes))
 	}
-	return read(in.Name, messages.NewTextReader(in.Reader(c.Context())))
+	return read(in.Name, text.NewTextReader(in.Reader(c.Context())))
 }
 
 // stdoutTaken reports whether --json, --html or --png replaces the text on standard output.

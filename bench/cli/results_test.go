@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/internal/merge"
+	"github.com/troupekeeper/troupe/bench/internal/diff"
 )
 
 func TestResultFilesSurviveAFailedOutput(t *testing.T) {
@@ -55,8 +55,8 @@ func TestResultsFromStandardInputWithByteOrderMarkAndEscapes(t *testing.T) {
 	}
 }
 
-func readSaved(t *testing.T, name string) (merge.File, error) {
+func readSaved(t *testing.T, name string) (diff.File, error) {
 	c := New()
 	c.SetContext(t.Context())
-	return readResults(c, name, merge.Read)
+	return readResults(c, name, diff.ReadFile)
 }

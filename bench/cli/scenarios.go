@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/troupekeeper/troupe/bench/baseline"
+	"github.com/troupekeeper/troupe/bench/internal/baseline"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // steadyCommand is a scenario with the usual flags and nothing else.
@@ -241,7 +241,7 @@ func startCommand() *cobra.Command {
 		if f.json != "-" {
 			line := fmt.Sprintf("first read of %s after %.2f s", s.Key, s.SecondsFirst)
 			if s.RSSBytes > 0 {
-				line += ", server memory " + messages.FormatSize(s.RSSBytes)
+				line += ", server memory " + text.FormatSize(s.RSSBytes)
 			}
 			if _, err := fmt.Fprintln(c.OutOrStdout(), line); err != nil {
 				return err
@@ -263,7 +263,7 @@ func timeStart(ctx context.Context, cfg load.Config, key uint32, limit time.Dura
 	if err != nil {
 		return nil, err
 	}
-	used, _ := usage.Read(p.PID()) // zero if the system has no /proc
+	used, _ := machine.Read(p.PID()) // zero if the system has no /proc
 	if err := p.Stop(); err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/internal/owned"
-	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // duplicateWindow is the time in which a repeated signal counts as the same one. timeout(1) signals the process and then its group.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/server/connect"
+	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
 // requireTarget returns a usage error if a command would use its default servers although the environment selects an ensemble for the

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/srvr"
+	"github.com/troupekeeper/troupe/messages/srvr"
 )
 
 // versionTimeout limits the query for a server's version.

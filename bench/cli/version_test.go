@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/servertest"
 )

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/internal/bottleneck"
 	"github.com/troupekeeper/troupe/bench/scenario"
-	"github.com/troupekeeper/troupe/bench/way"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/connect"
-	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
 // latencyCommand returns the latency command. It has its own report format because it also queries the servers.
@@ -70,7 +70,7 @@ func (f *flags) runLatency(c *cobra.Command) error {
 	f.shareKeys(c)
 	version := f.identifyServers(ctx)
 	clear := f.progress(c.ErrOrStderr())
-	report, err := way.Run(ctx, f.cfg, ports)
+	report, err := bottleneck.MeasureLatency(ctx, f.cfg, ports)
 	clear()
 	if err != nil {
 		return f.writeOutcome(c, err)

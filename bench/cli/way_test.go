@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/way"
+	"github.com/troupekeeper/troupe/bench/internal/bottleneck"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -22,7 +22,7 @@ func TestLatency(t *testing.T) {
 	if err != nil {
 		t.Fatal(err, out)
 	}
-	var r way.Report
+	var r bottleneck.LatencyReport
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 )
 
 // The version is preset, because its query has a short timeout. The canceled context prevents any search for an admin port.

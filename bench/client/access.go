@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -39,9 +38,9 @@ func (a *Access) secure(conn net.Conn, address string, timeout time.Duration) (n
 		return nil, errors.Join(err, conn.Close())
 	}
 	secured, err := protocol.Secure(context.Background(), conn, address, a.TLS(host))
-	if connlimit.Closed(err) {
+	if wire.ClosedByConnLimit(err) {
 		return nil, fmt.Errorf("connect to %s: %w; the port may not use TLS, or the server may have reached its limit per client address; "+
-			"to lift the limit, %s", address, err, connlimit.Remedy)
+			"to lift the limit, %s", address, err, wire.ConnLimitRemedy)
 	}
 	return secured, err
 }

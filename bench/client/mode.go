@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/srvr"
+	"github.com/troupekeeper/troupe/messages/srvr"
 )
 
 // Mode is like the function [Mode], but uses TLS if that is configured.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/usage"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -132,7 +132,7 @@ func TestIdleCPUIsOmittedOnlyWithoutProc(t *testing.T) {
 	t.Parallel()
 	rows := measureIdleCPU + "|^get w32 c8$"
 	output, err := compareCommand(t, rows, "--idle=2", "--idle-hold=100ms", "--out", t.TempDir(), "--dir", t.TempDir()).CombinedOutput()
-	_, unreadable := usage.Read(os.Getpid())
+	_, unreadable := machine.Read(os.Getpid())
 	if err != nil || strings.Contains(string(output), "has no /proc") != (unreadable != nil) {
 		t.Errorf("%v:\n%s", err, output)
 	}

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -45,14 +45,14 @@ type Comparison struct {
 	Commits map[string]string `json:"commits,omitempty"`
 	Warmup  *Warmup           `json:"warmup,omitempty"`
 
-	Began    string            `json:"began"`
-	Machine  usage.MachineInfo `json:"machine"`
-	Versions map[string]string `json:"versions"`
-	Subjects []string          `json:"subjects"`
-	Ensemble int               `json:"ensemble,omitempty"` // servers of each subject; 0: one alone
-	Rounds   int               `json:"rounds"`
-	Notes    []string          `json:"notes,omitempty"` // what went otherwise than planned
-	Samples  []Sample          `json:"samples"`
+	Began    string              `json:"began"`
+	Machine  machine.MachineInfo `json:"machine"`
+	Versions map[string]string   `json:"versions"`
+	Subjects []string            `json:"subjects"`
+	Ensemble int                 `json:"ensemble,omitempty"` // servers of each subject; 0: one alone
+	Rounds   int                 `json:"rounds"`
+	Notes    []string            `json:"notes,omitempty"` // what went otherwise than planned
+	Samples  []Sample            `json:"samples"`
 	// Counts holds the failure counts of the neighbor rows. Unlike Samples, they can be zero, and tables show their totals.
 	Counts []Sample `json:"counts,omitempty"`
 	// Workloads lists the names of the workloads, which are also the measures of their samples.
@@ -110,7 +110,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	}
 	c := &comparer{cfg: cfg, workloads: workloads, selected: selected, cpus: runtime.GOMAXPROCS(0), out: &Comparison{
 		Began:   time.Now().UTC().Format(time.RFC3339),
-		Machine: usage.ThisMachine(), Versions: make(map[string]string), Rounds: cfg.Rounds,
+		Machine: machine.ThisMachine(), Versions: make(map[string]string), Rounds: cfg.Rounds,
 		Commits: make(map[string]string), Warmup: cfg.warmup(), TLS: cfg.TLS != nil,
 	}}
 	if c.several() {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -129,7 +129,7 @@ func (c *comparer) distance(ctx context.Context, servers *subject.Servers, round
 				return err
 			}
 			began := time.Now()
-			meter := bystander.Start()
+			meter := machine.StartMeter()
 			times, err = timeSessions(ctx, cfg, address, c.cfg.Measure, minSessions)
 			foreign = meter.Stop().Seconds() / time.Since(began).Seconds()
 			return err

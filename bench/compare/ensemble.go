@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/baseline"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/baseline"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -59,7 +59,7 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 	if err := c.distance(ctx, servers, round); err != nil {
 		return err
 	}
-	if used := usage.Take(servers.PIDs()); used.ServerErr == nil && c.selected[measureMemory] { // unknown but on Linux
+	if used := machine.Take(servers.PIDs()); used.ServerErr == nil && c.selected[measureMemory] { // unknown but on Linux
 		c.add(measureMemory, servers.Subject.Name, round, float64(used.Server.RSSBytes)/(1<<20), nil)
 	}
 	idle := func() error {

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"

@@ -9,11 +9,11 @@ import (
 	"os"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/bench/usage"
 )
 
 // The shape in which many keys are created.
@@ -119,7 +119,7 @@ func (c *comparer) timeStarts(ctx context.Context, servers *subject.Servers, cfg
 		return err
 	}
 	c.add(measureStart, name, 1, took.Seconds(), nil)
-	if used, err := usage.Read(p.PID()); err == nil { // otherwise the system has no /proc
+	if used, err := machine.Read(p.PID()); err == nil { // otherwise the system has no /proc
 		c.add(measureStartMemory, name, 1, float64(used.RSSBytes)/float64(c.cfg.FillKeys), nil)
 	}
 	if c.cfg.FillKeys < snapshotKeys {

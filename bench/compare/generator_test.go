@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
 func TestRowsThatTheGeneratorLimitedAreMarked(t *testing.T) {
-	_, warnings := bystander.Conditions{Elapsed: time.Second, BusiestLoop: 1}.Judge()
+	_, warnings := machine.Conditions{Elapsed: time.Second, BusiestLoop: 1}.Judge()
 	for name, test := range map[string]struct {
 		Sample
 		want bool

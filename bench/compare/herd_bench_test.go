@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/client"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -144,13 +144,13 @@ func enforceQuota(ctx context.Context, pid int, cores float64) (float64, error) 
 	tick := time.NewTicker(period / 10)
 	defer tick.Stop()
 	began := time.Now()
-	first, err := usage.Read(pid)
+	first, err := machine.Read(pid)
 	last, checked := first, began
 	var credit float64 // CPU seconds
 	for err == nil && ctx.Err() == nil {
 		now := <-tick.C
 		before := last.CPU
-		if last, err = usage.Read(pid); err != nil {
+		if last, err = machine.Read(pid); err != nil {
 			break
 		}
 		credit = min(credit+cores*now.Sub(checked).Seconds()-(last.CPU-before).Seconds(), cores*period.Seconds())

@@ -8,9 +8,9 @@ import (
 	"os"
 	"slices"
 
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
-	"github.com/troupekeeper/troupe/bench/usage"
 )
 
 // idleCPU measures the CPU usage of idle sessions. The servers must be warm, because pings are too rare to warm them up.
@@ -33,7 +33,7 @@ func (c *comparer) idleCPU(ctx context.Context, cfg load.Config, subject string,
 // canReadUsage reports whether this system reveals the CPU and memory usage of a process. If not, it adds one note to the report.
 func (c *comparer) canReadUsage() bool {
 	const note = "the CPU and memory usage of the servers is omitted, because this system has no /proc"
-	_, err := usage.Read(os.Getpid())
+	_, err := machine.Read(os.Getpid())
 	if err != nil && !slices.Contains(c.out.Notes, note) {
 		c.note(note)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
 )
@@ -123,7 +123,8 @@ func (c *comparer) failLeaders(ctx context.Context, f leaderFailure, servers *su
 		c.out.FreezeTiming = fmt.Sprintf("all servers have %s, and otherwise their default timing; clients wait up to %v for a reply",
 			subject.EnsembleTiming, timeout)
 	}
-	began, meter := time.Now(), bystander.Start()
+	began := time.Now()
+	meter := machine.StartMeter()
 	for kill := 1; kill <= f.count(c.cfg) && err == nil; kill++ {
 		if err = s.kill(ctx, round); err != nil {
 			err = fmt.Errorf("%s %d: %w", f.name, kill, err)

@@ -11,12 +11,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/baseline"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/baseline"
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
-	"github.com/troupekeeper/troupe/bench/socket"
 )
 
 // What the machine allows, measured in the same run with the same loads: the

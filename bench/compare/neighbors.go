@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/troupekeeper/troupe/bench/internal/neighbor"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -18,11 +17,11 @@ import (
 // neighborGroup starts the names of the neighbor rows. Only a pattern that contains it selects them.
 const neighborGroup = "neighbor"
 
-func neighborMeasure(l neighbor.Load, part string) string {
+func neighborMeasure(l Flood, part string) string {
 	return neighborGroup + " " + l.Name + ": " + part
 }
 
-func neighborRows(loads ...neighbor.Load) (rows []reportRow) {
+func neighborRows(loads ...Flood) (rows []reportRow) {
 	for _, l := range loads {
 		add := func(unit string, lower bool, parts ...string) {
 			for _, part := range parts {
@@ -39,13 +38,13 @@ func neighborRows(loads ...neighbor.Load) (rows []reportRow) {
 
 // neighbors measures the selected neighbor loads. It never retries one, because that would hide the failures that a flood causes.
 func (c *comparer) neighbors(ctx context.Context, servers *subject.Servers, round int) error {
-	for _, l := range neighbor.Loads {
+	for _, l := range Floods {
 		if !slices.ContainsFunc(neighborRows(l), func(row reportRow) bool { return c.selected[row.measure] }) {
 			continue
 		}
 		err := c.underOneLeader(ctx, servers, "flood", func(cfg load.Config) error {
 			cfg.Warmup, cfg.Duration = c.cfg.MeasureWarmup, c.cfg.Measure
-			r, err := neighbor.Run(ctx, cfg, l)
+			r, err := RunFlood(ctx, cfg, l)
 			if err == nil {
 				c.keepNeighbor(l, servers.Subject.Name, round, r)
 			}
@@ -61,13 +60,13 @@ func (c *comparer) neighbors(ctx context.Context, servers *subject.Servers, roun
 	return nil
 }
 
-func (c *comparer) keepNeighbor(l neighbor.Load, subject string, round int, r *neighbor.Result) {
+func (c *comparer) keepNeighbor(l Flood, subject string, round int, r *FloodResult) {
 	c.add(neighborMeasure(l, "read median"), subject, round, r.Read.P50US/1000, nil)
 	c.add(neighborMeasure(l, "read p99"), subject, round, r.Read.P99US/1000, nil)
 	c.add(neighborMeasure(l, "write median"), subject, round, r.Write.P50US/1000, nil)
 	c.add(neighborMeasure(l, "write p99"), subject, round, r.Write.P99US/1000, nil)
 	c.add(neighborMeasure(l, "flood rate"), subject, round, r.Flood.PerSecond, r.Flood)
-	count := func(part string, f neighbor.Failures) {
+	count := func(part string, f FloodFailures) {
 		measure := neighborMeasure(l, part)
 		c.out.Counts = append(c.out.Counts, Sample{Measure: measure, Subject: subject, Round: round, Value: float64(f.Count)})
 		if f.Count > 0 {

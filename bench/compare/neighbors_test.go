@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/neighbor"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -23,9 +22,9 @@ func TestNeighborRowsRunOnlyOnRequest(t *testing.T) {
 func TestSavedNeighborRowsShowAFailureInOneRound(t *testing.T) {
 	c := &comparer{cfg: DefaultConfig(), out: &Comparison{Subjects: []string{"A"}, Rounds: 3}}
 	for i, failed := range []int{0, 7, 0} {
-		c.keepNeighbor(neighbor.Loads[0], "A", i+1, &neighbor.Result{
+		c.keepNeighbor(Floods[0], "A", i+1, &FloodResult{
 			Read: figure.Latency{P50US: 1000, P99US: 2000}, Write: figure.Latency{P50US: 3000, P99US: 4000},
-			Flood: &load.Result{PerSecond: 500}, QuietFailed: neighbor.Failures{Count: failed, First: io.EOF},
+			Flood: &load.Result{PerSecond: 500}, QuietFailed: FloodFailures{Count: failed, First: io.EOF},
 		})
 	}
 	data, err := json.Marshal(c.out)

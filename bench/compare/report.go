@@ -10,10 +10,10 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/commit"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // values returns the figures of a measure for a subject, by round. Counts yield one total, because a median would hide a rare failure.
@@ -217,10 +217,10 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 // are, what the disk takes, and what went otherwise than planned.
 func (c *Comparison) Lead() []string {
 	lines := []string{fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s; %s", c.Began, c.Machine.Processors, c.Machine.Model,
-		c.Machine.MemoryMiB, c.Machine.OS, c.Machine.Kernel, c.Machine.Go, messages.Plural(c.Rounds, "round"))}
-	lines = append(lines, commit.Lines(c.Subjects, c.Versions, c.Commits)...)
+		c.Machine.MemoryMiB, c.Machine.OS, c.Machine.Kernel, c.Machine.Go, text.Plural(c.Rounds, "round"))}
+	lines = append(lines, machine.CommitLines(c.Subjects, c.Versions, c.Commits)...)
 	if c.Warmup != nil {
-		lines = append(lines, "load generator and bare server: commit "+cmp.Or(c.Commit, commit.Unknown), c.Warmup.text())
+		lines = append(lines, "load generator and bare server: commit "+cmp.Or(c.Commit, machine.UnknownCommit), c.Warmup.text())
 	}
 	if c.TLS {
 		lines = append(lines, "TLS on all ports, without logins; the limit is the bare server with TLS, which performs one handshake at a time")

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/internal/neighbor"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 )
 
@@ -34,7 +33,7 @@ func selectRows(pattern string, workloads []*workload.Workload, delayed bool) (s
 		rows = append(rows, workloadRow(w.Name))
 	}
 	if strings.Contains(pattern, neighborGroup) {
-		rows = append(rows, neighborRows(neighbor.Loads...)...)
+		rows = append(rows, neighborRows(Floods...)...)
 	}
 	for _, row := range rows {
 		if matcher.MatchString(row.measure) && (row.measure != measureLargeSets || strings.Contains(pattern, largeSetsSize)) {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -34,7 +34,7 @@ func (s Sample) answered() bool {
 
 // generatorLimited reports whether the generator limited the sample's run, or any phase of its workload.
 func (s Sample) generatorLimited() bool {
-	saturated := func(warning string) bool { return strings.HasPrefix(warning, bystander.Saturated) }
+	saturated := func(warning string) bool { return strings.HasPrefix(warning, machine.Saturated) }
 	return slices.ContainsFunc(append([]*load.Result{s.Result}, s.Phases...), func(r *load.Result) bool {
 		return r != nil && (slices.ContainsFunc(r.Warnings, saturated) || (r.OpenLoop != nil && r.OpenLoop.LimitedBy == load.LimitGenerator))
 	})
@@ -71,7 +71,7 @@ func (c *Comparison) Warnings() []string {
 	var disturbed []Attempt
 	highest := 0.0
 	for _, s := range c.Samples {
-		if cores, ok := sampleForeign(s); ok && cores > bystander.MaxCores {
+		if cores, ok := sampleForeign(s); ok && cores > machine.MaxCores {
 			disturbed, highest = append(disturbed, s.attempt()), max(highest, cores)
 		}
 	}
@@ -81,7 +81,7 @@ func (c *Comparison) Warnings() []string {
 		listAttempts("warning: these measurements received no answer in time and are not part of any median or ratio; "+
 			"repeat the run with a longer --measure:", c.unanswered()),
 		listAttempts(fmt.Sprintf("warning: these measurements were disturbed, because other programs used more than %.1f CPU cores "+
-			"(up to %.2f); repeat the run on a quiet machine:", bystander.MaxCores, highest), disturbed))
+			"(up to %.2f); repeat the run on a quiet machine:", machine.MaxCores, highest), disturbed))
 }
 
 // listAttempts returns the heading and one line per measure, such as "  get w32 c8: Troupe in round 1, 3". It returns nil for no attempts.

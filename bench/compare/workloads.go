@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/neighbor"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
@@ -50,7 +49,7 @@ func (c *Comparison) rows() []reportRow {
 	for _, name := range c.Workloads {
 		rows = append(rows, workloadRow(name))
 	}
-	return append(rows, neighborRows(neighbor.Loads...)...)
+	return append(rows, neighborRows(Floods...)...)
 }
 
 // runWorkloads measures each workload once. A workload that fails without a wrong reply does not stop the comparison, whose

@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // This file measures outages that the caller causes. Clients write for a fixed duration, and every interruption of their writes is
@@ -79,7 +79,7 @@ func (o *Outage) watch(ctx context.Context, cfg load.Config) (interrupted bool) 
 		case now := <-ticker.C:
 			o.mu.Lock()
 			p := load.Progress{
-				Scenario: "failover", Phase: messages.Plural(len(o.tracker.breaks), "outage"), Elapsed: now.Sub(began), Limit: cfg.Duration,
+				Scenario: "failover", Phase: text.Plural(len(o.tracker.breaks), "outage"), Elapsed: now.Sub(began), Limit: cfg.Duration,
 				Answers: o.tracker.writes, PerSecond: float64(o.tracker.writes-last) / reportInterval.Seconds(),
 				Left: cfg.Duration - now.Sub(began),
 			}

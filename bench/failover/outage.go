@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -91,7 +90,7 @@ func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error)
 		w.client.Access, w.client.SessionTimeout = cfg.Access, cfg.SessionTimeout
 		if err := w.client.Dial(cfg.Servers[w.at], cfg.ReplyTimeout); err != nil {
 			servers := len(cfg.Servers)
-			err = connlimit.Explain(err, cfg.Servers[w.at], i/servers, (clients-w.at+servers-1)/servers)
+			err = wire.ExplainConnLimit(err, cfg.Servers[w.at], i/servers, (clients-w.at+servers-1)/servers)
 			return nil, errors.Join(err, o.Stop())
 		}
 		o.writers = append(o.writers, w)

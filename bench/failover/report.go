@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Report is what happened while servers were killed, or were not.
@@ -84,7 +84,7 @@ func (f *Report) Notable() []int {
 func (f *Report) Summary() []string {
 	var lines, clients []string
 	for _, server := range slices.Sorted(maps.Keys(f.Disconnected)) {
-		clients = append(clients, messages.Plural(f.Disconnected[server], "client")+" of "+server)
+		clients = append(clients, text.Plural(f.Disconnected[server], "client")+" of "+server)
 	}
 	if f.Disconnected != nil {
 		lines = append(lines, "disconnected: "+cmp.Or(strings.Join(clients, ", "), "no client"))
@@ -111,7 +111,7 @@ func (f *Report) firstPause(indexes []int) string {
 }
 
 func (l *Losses) text() string {
-	return messages.Plural(l.Disconnects, "disconnect") + ", " + messages.Plural(l.FailedRequests, "failed request")
+	return text.Plural(l.Disconnects, "disconnect") + ", " + text.Plural(l.FailedRequests, "failed request")
 }
 
 // WriteText writes the summary, the counts, and a line for each notable outage.
@@ -126,7 +126,7 @@ func (f *Report) WriteText(w io.Writer) error {
 		ended = " (stopped early)"
 	}
 	fmt.Fprintf(&b, "\n%s performed %s writes in %.1f s%s; outages longer than %.0f ms: %d\n",
-		messages.Plural(f.Clients, "client"), figure.Count(float64(f.Writes)), f.Seconds, ended, f.ThresholdMS, len(f.Breaks))
+		text.Plural(f.Clients, "client"), figure.Count(float64(f.Writes)), f.Seconds, ended, f.ThresholdMS, len(f.Breaks))
 	notable := f.Notable()
 	for _, i := range notable {
 		k := f.Breaks[i]
@@ -139,15 +139,15 @@ func (f *Report) WriteText(w io.Writer) error {
 			all = fmt.Sprintf("some clients had not recovered when the run ended %.0f ms later", k.AllMS)
 		}
 		if k.Disconnects > 0 {
-			all += "; " + messages.Plural(k.Disconnects, "disconnect")
+			all += "; " + text.Plural(k.Disconnects, "disconnect")
 		}
 		fmt.Fprintf(&b, "outage %d at %.1f s, %d of %d clients: %s, %s\n", i+1, k.AtSeconds, k.Clients, f.Clients, nobody, all)
 	}
 	if rest := len(f.Breaks) - len(notable); rest > 0 {
-		fmt.Fprintf(&b, "%s without a disconnect; --json and --html list all\n", messages.Plural(rest, "shorter outage"))
+		fmt.Fprintf(&b, "%s without a disconnect; --json and --html list all\n", text.Plural(rest, "shorter outage"))
 	}
 	for _, m := range f.Messages {
-		fmt.Fprintf(&b, "%s: %s\n", messages.Plural(m.Count, "time"), m.Text)
+		fmt.Fprintf(&b, "%s: %s\n", text.Plural(m.Count, "time"), m.Text)
 	}
 	if f.ServerVersion != "" {
 		fmt.Fprintf(&b, "server: %s\n", summary.Server(f.ServerVersion, f.Servers))

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/subject"
 )
 

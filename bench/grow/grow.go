@@ -9,11 +9,10 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -26,11 +25,11 @@ type Growth struct {
 	FirstWarmupSeconds float64 `json:"first_warmup_seconds,omitempty"`
 	WarmupSeconds      float64 `json:"warmup_seconds,omitempty"`
 
-	Began    string            `json:"began"`
-	Machine  usage.MachineInfo `json:"machine"`
-	Subjects []string          `json:"subjects"`
-	Versions map[string]string `json:"versions"`
-	Notes    []string          `json:"notes,omitempty"` // what could not be measured
+	Began    string              `json:"began"`
+	Machine  machine.MachineInfo `json:"machine"`
+	Subjects []string            `json:"subjects"`
+	Versions map[string]string   `json:"versions"`
+	Notes    []string            `json:"notes,omitempty"` // what could not be measured
 	// NotQuiet counts the figures that were taken while other programs ran.
 	NotQuiet int     `json:"not_quiet,omitempty"`
 	Points   []Point `json:"points"`
@@ -70,7 +69,7 @@ func Run(ctx context.Context, cfg Config) (*Growth, error) {
 		return nil, err
 	}
 	g := &grower{cfg: cfg, out: &Growth{
-		Began: time.Now().UTC().Format(time.RFC3339), Machine: usage.ThisMachine(), Versions: make(map[string]string),
+		Began: time.Now().UTC().Format(time.RFC3339), Machine: machine.ThisMachine(), Versions: make(map[string]string),
 		Outcome: load.NewOutcome(nil, false), Commits: make(map[string]string),
 		FirstWarmupSeconds: cfg.firstWarmup().Seconds(), WarmupSeconds: cfg.Warmup.Seconds(),
 	}}
@@ -167,7 +166,7 @@ const quietSeconds = 0.5
 
 // quiet says that no other program is known to have disturbed a run.
 func quiet(r *load.Result) bool {
-	return r == nil || r.Seconds < quietSeconds || r.ForeignCores <= bystander.MaxCores
+	return r == nil || r.Seconds < quietSeconds || r.ForeignCores <= machine.MaxCores
 }
 
 // with runs a function with fresh servers of the run's subject.
@@ -233,6 +232,6 @@ func (g *grower) rates(ctx context.Context, run *curveRun, cfg load.Config, size
 // memory is the servers' resident memory in bytes; unknown where there is no
 // /proc.
 func memory(cfg load.Config) (bytes float64, ok bool) {
-	s := usage.Take(cfg.ServerPIDs)
+	s := machine.Take(cfg.ServerPIDs)
 	return float64(s.Server.RSSBytes), s.ServerErr == nil && s.Server.RSSBytes > 0
 }

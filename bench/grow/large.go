@@ -14,10 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/bench/usage"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/tool/freeport"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // largeTree measures the phases in the life of a large tree, at one size.
@@ -72,7 +72,7 @@ func (t *largeTree) addTime(metric string, d time.Duration) {
 // addPhase records the duration of a phase, the CPU time of the server since it was started, and its resident memory.
 func (t *largeTree) addPhase(phase string, began time.Time, s *largeServer) {
 	t.addTime(phase, time.Since(began))
-	if used, err := usage.Read(s.process.PID()); err == nil { // otherwise the system has no /proc
+	if used, err := machine.Read(s.process.PID()); err == nil { // otherwise the system has no /proc
 		t.addTime(phase+", CPU", used.CPU)
 		t.g.add(t.run, t.nodes(), phase+", memory", "B per znode", float64(used.RSSBytes)/float64(t.nodes()), nil)
 	}

@@ -5,7 +5,7 @@ package load
 import (
 	"slices"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Conclusion states what limited a run.
@@ -23,7 +23,7 @@ func (c *Conclusion) Format(width int) string {
 	if c == nil {
 		return ""
 	}
-	line := func(label, text string) string { return wrap(label+messages.Printable(text)+"\n", width) }
+	line := func(label, s string) string { return wrap(label+text.Printable(s)+"\n", width) }
 	return line("conclusion: ", c.Text) + line("evidence: ", c.Evidence) + line("next: ", c.Next)
 }
 

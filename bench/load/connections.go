@@ -7,8 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
-	"github.com/troupekeeper/troupe/bench/socket"
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -50,7 +49,7 @@ func (l *loop) giveUp(err error) {
 		return
 	}
 	l.openErr, l.toOpen = err, nil
-	if !connlimit.Closed(err) {
+	if !wire.ClosedByConnLimit(err) {
 		l.signalOpened()
 	}
 }
@@ -154,7 +153,7 @@ func (l *loop) lose(s *Session, requests int, err error) {
 // explainSize adds the likely cause to err if the server has closed the connection after a large request.
 func (s *Session) explainSize(err error) error {
 	const large = 1_000_000
-	if size := s.largestOutstanding(); size >= large && connlimit.Closed(err) {
+	if size := s.largestOutstanding(); size >= large && wire.ClosedByConnLimit(err) {
 		return fmt.Errorf("%w; a request of %d bytes may be too large for the server's jute.maxbuffer (just under 1 MiB by default)", err, size)
 	}
 	return err

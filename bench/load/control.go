@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/socket"
-	"github.com/troupekeeper/troupe/bench/usage"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -70,9 +70,9 @@ func Drive(cfg Config, load Load, direct func(*Control) error) error {
 	defer socket.BeOnTime()()
 	defer l.poll.Close()
 	defer l.logins.end()
-	l.cpu = usage.ThreadCPU()
+	l.cpu = machine.ThreadCPU()
 	l.clock()
-	r.marks.start = usage.Take(cfg.ServerPIDs)
+	r.marks.start = machine.Take(cfg.ServerPIDs)
 	err = direct(c)
 	l.maxWait = waitMS * time.Millisecond
 	l.closeAll()
@@ -173,7 +173,7 @@ func (c *Control) Begin(expected time.Duration) {
 	c.expected = expected
 	c.run.watchBystanders()
 	c.run.began = time.Now()
-	c.run.marks.from = usage.Take(c.run.cfg.ServerPIDs)
+	c.run.marks.from = machine.Take(c.run.cfg.ServerPIDs)
 	l.rec, l.rollStep = newRecorder(), max(progressInterval, expected/intervalsMax)
 	l.clock()
 	l.waited = 0
@@ -186,7 +186,7 @@ func (c *Control) Begin(expected time.Duration) {
 func (c *Control) End(name, title string, interrupted bool) *Result {
 	c.loop.clock()
 	c.loop.endMeasure()
-	c.run.marks.to = usage.Take(c.run.cfg.ServerPIDs)
+	c.run.marks.to = machine.Take(c.run.cfg.ServerPIDs)
 	c.run.bystanderCPU = c.run.bystanders.Stop()
 	c.run.scenario = Scenario{Name: name, Title: title}
 	return c.run.result(interrupted)

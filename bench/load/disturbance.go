@@ -8,20 +8,20 @@ import (
 	"slices"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 )
 
 // watchBystanders starts to measure other processes, unless their usage can be calculated from the usage of all servers.
 func (r *run) watchBystanders() {
 	if !r.cfg.ServerInside && len(r.cfg.ServerPIDs) < len(r.cfg.Servers) {
-		r.bystanders = bystander.Start()
+		r.bystanders = machine.StartMeter()
 	}
 }
 
 // addConditions records whether the machine distorted the result. The loops must have exited.
 func (r *run) addConditions(res *Result) {
 	from, to := r.marks.from, r.marks.to
-	c := bystander.Conditions{Elapsed: to.At.Sub(from.At), Remote: !r.hasLocalServer(), OneThread: r.loops[0].controlled}
+	c := machine.Conditions{Elapsed: to.At.Sub(from.At), Remote: !r.hasLocalServer(), OneThread: r.loops[0].controlled}
 	if c.Elapsed <= 0 {
 		return
 	}
@@ -30,7 +30,7 @@ func (r *run) addConditions(res *Result) {
 		c.Steal = cores(to.Machine.Steal - from.Machine.Steal)
 		c.Idle = float64(runtime.NumCPU()) - cores(to.Machine.Busy-from.Machine.Busy)
 	}
-	if r.bystanders != nil && c.Elapsed >= bystander.MinTime {
+	if r.bystanders != nil && c.Elapsed >= machine.MinTime {
 		res.ForeignCores = cores(r.bystanderCPU) + c.Steal
 	}
 	c.Foreign = res.ForeignCores

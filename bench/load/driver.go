@@ -12,10 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/keyspace"
-	"github.com/troupekeeper/troupe/bench/socket"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -27,9 +26,9 @@ type run struct {
 	loops    []*loop
 	wait     sync.WaitGroup
 	began    time.Time
-	marks    struct{ start, from, to usage.Snapshot }
+	marks    struct{ start, from, to machine.Snapshot }
 
-	bystanders   *bystander.Meter // nil if other processes are not measured individually
+	bystanders   *machine.Meter // nil if other processes are not measured individually
 	bystanderCPU time.Duration
 
 	observed func(*Result) // see Config.Observe; may be nil
@@ -70,7 +69,7 @@ func Run(ctx context.Context, cfg Config, scenario Scenario) (*Result, error) {
 	socket.AddProcessors(len(r.loops))
 	defer socket.AddProcessors(-len(r.loops))
 
-	r.marks.start = usage.Take(cfg.ServerPIDs)
+	r.marks.start = machine.Take(cfg.ServerPIDs)
 	for _, l := range r.loops {
 		r.wait.Go(l.run)
 	}
@@ -189,7 +188,7 @@ func (r *run) direct(ctx context.Context) (interrupted bool, err error) {
 		r.observed = r.cfg.Observe(connections)
 	}
 	r.watchBystanders()
-	r.marks.from = usage.Take(r.cfg.ServerPIDs)
+	r.marks.from = machine.Take(r.cfg.ServerPIDs)
 	if !interrupted {
 		r.phase.Store(int32(phaseMeasure))
 		interrupted = r.await(ctx, done, r.cfg.Duration) == waitCancelled
@@ -202,7 +201,7 @@ func (r *run) direct(ctx context.Context) (interrupted bool, err error) {
 		r.phase.Store(int32(phaseDrain))
 		r.await(context.WithoutCancel(ctx), done, 0)
 	}
-	r.marks.to = usage.Take(r.cfg.ServerPIDs)
+	r.marks.to = machine.Take(r.cfg.ServerPIDs)
 	return interrupted, nil
 }
 

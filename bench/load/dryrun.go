@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/keyspace"
-	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 

@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 )
 
 const (
@@ -111,7 +111,7 @@ func (r *run) addEvidence(res *Result) {
 	e.InTransit /= cmp.Or(waits, 1)
 	e.RoundTripUS /= cmp.Or(waits, 1)
 	e.LoadedRoundTripUS /= cmp.Or(waits, 1)
-	if res.Seconds >= bystander.MinTime.Seconds() && r.hasLocalServer() {
+	if res.Seconds >= machine.MinTime.Seconds() && r.hasLocalServer() {
 		e.MachineBusy = r.marks.to.Machine.BusySince(r.marks.from.Machine)
 	}
 }

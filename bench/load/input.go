@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/troupekeeper/troupe/bench/socket"
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages/jute"
 )

@@ -8,7 +8,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/wire"
 )

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/troupekeeper/troupe/bench/socket"
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 

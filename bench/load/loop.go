@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
+	"github.com/troupekeeper/troupe/bench/internal/socket"
 	"github.com/troupekeeper/troupe/bench/keyspace"
-	"github.com/troupekeeper/troupe/bench/socket"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -145,7 +145,7 @@ func (l *loop) run() {
 	if l.pace != nil {
 		defer socket.BeOnTime()()
 	}
-	l.cpu = usage.ThreadCPU()
+	l.cpu = machine.ThreadCPU()
 	l.clock()
 	drained := false
 	for !drained {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/troupekeeper/troupe/bench/internal/commit"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 )
 
 // Values of [Outcome.Verdict].
@@ -87,5 +87,5 @@ func (r *Result) Judge() error {
 
 var buildCommit = sync.OnceValue(func() string {
 	info, _ := debug.ReadBuildInfo()
-	return commit.Of(info)
+	return machine.CommitOf(info)
 })

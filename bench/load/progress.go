@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // progressInterval is how often progress is reported.

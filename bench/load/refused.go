@@ -5,7 +5,7 @@ package load
 import (
 	"fmt"
 
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
+	"github.com/troupekeeper/troupe/bench/wire"
 )
 
 // refusedError is the failure of a session whose connection the server closed during the handshake.
@@ -19,7 +19,7 @@ func (e *refusedError) Unwrap() error { return e.error }
 // markRefusal returns err as a refusedError if the server closed the connection of a session that was being opened. A session that is
 // reopened during the run fails with a complete explanation instead. Only the first is numbered, so that all are counted as one message.
 func (l *loop) markRefusal(s *Session, err error) error {
-	if !connlimit.Closed(err) {
+	if !wire.ClosedByConnLimit(err) {
 		return err
 	}
 	if !l.started {
@@ -30,7 +30,7 @@ func (l *loop) markRefusal(s *Session, err error) error {
 	} else if l.reopenErr == nil {
 		l.reopenErr = fmt.Errorf("connection %d of %d was refused by %s when it was reopened; the server may have failed, or reached its "+
 			"limit per client address, which includes connections that are still closing; to lift the limit, %s",
-			s.index+1, l.options.Sessions, s.server, connlimit.Remedy)
+			s.index+1, l.options.Sessions, s.server, wire.ConnLimitRemedy)
 	}
 	return l.reopenErr
 }
@@ -57,5 +57,5 @@ func (r *run) explainRefusal(e *refusedError) error {
 			wanted++
 		}
 	}
-	return connlimit.Explain(e.error, e.server, open, wanted)
+	return wire.ExplainConnLimit(e.error, e.server, open, wanted)
 }

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/usage"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Result is what a run measured. Names in JSON carry their unit.
@@ -105,7 +105,7 @@ type Bottleneck struct {
 
 // String returns one line that is safe to print.
 func (b Bottleneck) String() string {
-	return messages.Printable(fmt.Sprintf("bottleneck on %s: %s. %s", b.Server, b.Cause, b.Reason))
+	return text.Printable(fmt.Sprintf("bottleneck on %s: %s. %s", b.Server, b.Cause, b.Reason))
 }
 
 // Message is an error text and how often it came.
@@ -135,7 +135,7 @@ func (r *Result) Err() error {
 		all = append(all, fmt.Errorf("%s: %d requests or sessions lost%s", r.Scenario, r.Lost, r.cause("lost")))
 	}
 	if r.Refused > 0 && !r.ErrorsAllowed {
-		all = append(all, fmt.Errorf("%s: %s refused%s", r.Scenario, messages.Plural(r.Refused, "request"), r.cause("refused")))
+		all = append(all, fmt.Errorf("%s: %s refused%s", r.Scenario, text.Plural(r.Refused, "request"), r.cause("refused")))
 	}
 	neverBegan := r.Sessions == 0 && len(r.Failures) > 0
 	mayBeSilent := r.passive || r.Interrupted || r.Scenario == "idle" || r.Workload != "" || neverBegan
@@ -308,7 +308,7 @@ func (r *run) addUsage(res *Result, loopCPU time.Duration) {
 		own = loopCPU
 	}
 	known := r.cfg.ServerInside || len(r.cfg.ServerPIDs) > 0
-	for _, s := range []usage.Snapshot{r.marks.start, from, to} {
+	for _, s := range []machine.Snapshot{r.marks.start, from, to} {
 		if s.ServerErr != nil {
 			known = false
 			res.Messages = append(res.Messages, Message{Text: s.ServerErr.Error(), Count: 1})

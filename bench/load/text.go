@@ -10,10 +10,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
-	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // WriteText writes results as a table with one row per request type and a total, followed by notes and errors.
@@ -36,7 +36,7 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 		}
 		for _, l := range summary.Rows(r.Latency, r.Answers) {
 			t.Rows = append(t.Rows, slices.Concat([]string{
-				messages.Printable(r.Scenario), messages.Printable(l.Op), figure.Count(float64(r.Sessions)), figure.Count(float64(r.Window)),
+				text.Printable(r.Scenario), text.Printable(l.Op), figure.Count(float64(r.Sessions)), figure.Count(float64(r.Window)),
 				figure.Count(float64(l.Count)), figure.Count(float64(l.Count) / max(r.Seconds, 1e-9)),
 			}, summary.Percentiles(l, figure.US, 50, 99, 99.9, 100)))
 		}
@@ -45,7 +45,7 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 	if err := t.Write(w, width); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, wrap(messages.PrintableLines(notes.String()), width))
+	_, err := io.WriteString(w, wrap(text.PrintableLines(notes.String()), width))
 	return err
 }
 
@@ -86,7 +86,7 @@ func (r *Result) Notes() string {
 		fmt.Fprintf(&b, "%s: %s times: %s\n", r.Scenario, figure.Count(float64(m.Count)), m.Text)
 	}
 	for _, warning := range r.Warnings {
-		if r.Conclusion == nil || !strings.HasPrefix(warning, bystander.Saturated) {
+		if r.Conclusion == nil || !strings.HasPrefix(warning, machine.Saturated) {
 			fmt.Fprintf(&b, "%s: warning: %s\n", r.Scenario, warning)
 		}
 	}
@@ -124,9 +124,9 @@ func (r *Result) resources() string {
 		all = append(all, "CPU per reply: "+strings.Join(cpu, ", "))
 	}
 	if r.Server != nil && r.Server.RSSAfter > 0 {
-		all = append(all, "server memory "+messages.FormatSize(r.Server.RSSAfter))
+		all = append(all, "server memory "+text.FormatSize(r.Server.RSSAfter))
 	}
-	if r.ForeignCores >= 0 && r.Seconds >= bystander.MinTime.Seconds() {
+	if r.ForeignCores >= 0 && r.Seconds >= machine.MinTime.Seconds() {
 		bound := ""
 		if r.Server == nil {
 			bound = "at least "

@@ -2,15 +2,13 @@ package page
 
 import (
 	"fmt"
-
-	"github.com/troupekeeper/troupe/bench/chart"
 )
 
 // The green, amber and red of the charts' palette.
 const (
-	inkPassed  = chart.InkSeries + 3
-	inkWarning = chart.InkSeries + 5
-	inkFailed  = chart.InkSeries + 6
+	inkPassed  = InkSeries + 3
+	inkWarning = InkSeries + 5
+	inkFailed  = InkSeries + 6
 )
 
 // Sizes in the picture, in points.
@@ -28,7 +26,7 @@ type banner struct {
 	Verdict, Commit string
 	Failures        []string
 	Conclusion      []string
-	Ink             chart.Ink
+	Ink             Ink
 	width           float64
 }
 
@@ -60,23 +58,23 @@ func (b banner) Size() (width, height float64) {
 }
 
 // Draw writes the verdict and its details.
-func (b banner) Draw(c chart.Canvas) {
-	at := chart.Point{X: bannerIndent, Y: bannerLine}
+func (b banner) Draw(c Canvas) {
+	at := Point{X: bannerIndent, Y: bannerLine}
 	if b.Verdict != "" {
-		c.Text(at, "Verdict: "+b.Verdict, chart.Style{Size: 17, Bold: true, Ink: b.Ink})
+		c.Text(at, "Verdict: "+b.Verdict, Style{Size: 17, Bold: true, Ink: b.Ink})
 	}
 	for _, line := range b.details() {
 		at.Y += bannerLine
-		c.Text(at, line, chart.Style{Size: 12, Ink: chart.InkText})
+		c.Text(at, line, Style{Size: 12, Ink: InkText})
 	}
 }
 
 // above returns the drawings, preceded by a row that holds only the banner unless it is empty.
-func (b banner) above(drawings []chart.Drawing, columns int) []chart.Drawing {
+func (b banner) above(drawings []Drawing, columns int) []Drawing {
 	if b.Verdict == "" && b.Commit == "" {
 		return drawings
 	}
-	row := make([]chart.Drawing, columns)
+	row := make([]Drawing, columns)
 	for i := range row {
 		width, _ := drawings[i].Size()
 		row[i], b.width = banner{}, b.width+width

@@ -8,9 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/compare"
-	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -41,13 +39,13 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		bars := barsOf(c, name, tables[0])
 		p.Picture = append(p.Picture, bars)
 		p.Sections = append(p.Sections,
-			Section{Title: name, Text: c.Lead(), Tables: []Table{comparedTable(c, tables[0])}, Drawings: []chart.Drawing{bars}})
+			Section{Title: name, Text: c.Lead(), Tables: []Table{comparedTable(c, tables[0])}, Drawings: []Drawing{bars}})
 		for _, t := range tables {
 			if failures := failureTables[t.Title]; failures != "" {
 				kills := killBars(c, name+": clients during "+failures, t)
 				p.Picture = append(p.Picture, kills)
 				p.Sections = append(p.Sections,
-					Section{Title: name + ": " + failures, Tables: []Table{comparedTable(c, t)}, Drawings: []chart.Drawing{kills}})
+					Section{Title: name + ": " + failures, Tables: []Table{comparedTable(c, t)}, Drawings: []Drawing{kills}})
 			}
 		}
 		if runs := runsOf(c); len(runs) > 0 {
@@ -91,8 +89,8 @@ func subjectInk(i int) int {
 }
 
 // barsOf draws the main table.
-func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
-	b := &chart.Bars{Title: name, Note: "medians; each row has its own scale"}
+func barsOf(c *compare.Comparison, name string, t compare.Table) *Bars {
+	b := &Bars{Title: name, Note: "medians; each row has its own scale"}
 	if len(c.Warnings()) > 0 {
 		b.Note += "; some measurements were disturbed, unanswered or limited by the generator"
 	}
@@ -105,7 +103,7 @@ func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 		if row.Lower {
 			better = "lower is better"
 		}
-		bar := chart.BarRow{Label: row.Measure, Unit: row.Unit + ", " + better}
+		bar := BarRow{Label: row.Measure, Unit: row.Unit + ", " + better}
 		if group, part, ok := strings.Cut(row.Measure, ": "); ok && strings.HasPrefix(group, "neighbor ") { // too long for one line
 			bar.Label, bar.Unit = group, part+", "+row.Unit
 		}
@@ -114,7 +112,8 @@ func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 			if f.Rounds > 0 {
 				v = f.Median
 			}
-			bar.Values, bar.Texts = append(bar.Values, v), append(bar.Texts, chart.Short(f.Median))
+			bar.Values = append(bar.Values, v)
+			bar.Texts = append(bar.Texts, Short(f.Median))
 		}
 		b.Rows = append(b.Rows, bar)
 	}
@@ -125,7 +124,7 @@ func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 var failureTables = map[string]string{compare.KillsTitle: "leader kills", compare.FreezesTitle: "leader freezes"}
 
 // killBars draws the rows of a table of leader failures in which less is better.
-func killBars(c *compare.Comparison, title string, t compare.Table) *chart.Bars {
+func killBars(c *compare.Comparison, title string, t compare.Table) *Bars {
 	t.Rows = slices.DeleteFunc(slices.Clone(t.Rows), func(row compare.Row) bool { return !row.Lower })
 	b := barsOf(c, title, t)
 	b.Note = "totals of all rounds; each row has its own scale"
@@ -139,24 +138,24 @@ func killBars(c *compare.Comparison, title string, t compare.Table) *chart.Bars 
 }
 
 // runsOf draws throughput and latencies of each measure's last round.
-func runsOf(c *compare.Comparison) []chart.Drawing {
-	var rates, curves []chart.Drawing
+func runsOf(c *compare.Comparison) []Drawing {
+	var rates, curves []Drawing
 	for _, measure := range measuresOf(c) {
-		rate := &chart.Lines{Title: measure, Note: "throughput over time, last round",
-			X: chart.Axis{Label: "elapsed time (s)"}, Y: chart.Axis{Label: "replies per second"}}
-		curve := &chart.Lines{Title: measure, Note: "latency distribution, last round",
-			X: chart.Axis{Label: "percentile", Scale: chart.Nines, Format: chart.Percent},
-			Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
+		rate := &Lines{Title: measure, Note: "throughput over time, last round",
+			X: Axis{Label: "elapsed time (s)"}, Y: Axis{Label: "replies per second"}}
+		curve := &Lines{Title: measure, Note: "latency distribution, last round",
+			X: Axis{Label: "percentile", Scale: Nines, Format: Percent},
+			Y: Axis{Label: "latency", Scale: Log, Format: Duration}}
 		for i, subject := range c.Subjects {
 			r := lastResult(c, measure, subject)
 			if r == nil {
 				continue
 			}
-			course := chart.Series{Name: subject, Ink: subjectInk(i)}
-			for _, step := range saved.FullIntervals(r) {
+			course := Series{Name: subject, Ink: subjectInk(i)}
+			for _, step := range FullIntervals(r) {
 				course.X, course.Y = append(course.X, step.AtSeconds), append(course.Y, float64(step.Answers)/step.Seconds)
 			}
-			line := chart.Series{Name: subject, Ink: subjectInk(i)}
+			line := Series{Name: subject, Ink: subjectInk(i)}
 			for _, q := range r.Main().Curve {
 				line.X, line.Y = append(line.X, q.Percent), append(line.Y, max(q.US, 1))
 			}

@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/grow"
-	"github.com/troupekeeper/troupe/bench/internal/commit"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 )
 
 // OfGrowth shows what operations cost as something grows: a section for each
@@ -23,7 +22,7 @@ func OfGrowth(g *grow.Growth) *Page {
 	p.Lead = append(p.Lead, fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s",
 		g.Began, m.Processors, m.Model, m.MemoryMiB, m.OS, m.Kernel, m.Go))
 	p.SetOutcome(g.Outcome)
-	p.Lead = append(p.Lead, commit.Lines(g.Subjects, g.Versions, g.Commits)...)
+	p.Lead = append(p.Lead, machine.CommitLines(g.Subjects, g.Versions, g.Commits)...)
 	if g.Verdict != "" {
 		p.Lead = append(p.Lead, fmt.Sprintf("warm-up of every server: %g s of each load before its first measurement, %g s before later ones",
 			g.FirstWarmupSeconds, g.WarmupSeconds))
@@ -55,9 +54,9 @@ type metric struct{ name, unit string }
 // format formats a value of the metric. A latency carries its own unit.
 func (m metric) format(v float64) string {
 	if m.unit == "us" {
-		return chart.Duration(v)
+		return Duration(v)
 	}
-	return chart.Short(v)
+	return Short(v)
 }
 
 // label returns the unit for an axis or a column.
@@ -82,17 +81,18 @@ func metricsOf(g *grow.Growth, curve string) []metric {
 
 // growthChart draws one figure of all subjects. Rates of values from bytes to
 // megabytes differ by powers of ten, all others are drawn from 0.
-func growthChart(g *grow.Growth, curve grow.Curve, m metric) chart.Drawing {
-	c := &chart.Lines{Title: m.name, Note: "by " + curve.Title,
-		X: chart.Axis{Label: curve.Title, Scale: chart.Log}, Y: chart.Axis{Label: m.label(), Format: m.format}}
+func growthChart(g *grow.Growth, curve grow.Curve, m metric) Drawing {
+	c := &Lines{Title: m.name, Note: "by " + curve.Title,
+		X: Axis{Label: curve.Title, Scale: Log}, Y: Axis{Label: m.label(), Format: m.format}}
 	switch curve.Name {
 	case "value":
-		c.Y.Scale = chart.Log
+		c.Y.Scale = Log
 	case "servers", "observers":
-		c.X.Scale, c.X.Whole = chart.Linear, true
+		c.X.Scale = Linear
+		c.X.Whole = true
 	}
 	for i, subject := range g.Subjects {
-		line := chart.Series{Name: subject, Ink: subjectInk(i)}
+		line := Series{Name: subject, Ink: subjectInk(i)}
 		for _, p := range g.Points {
 			if p.Curve == curve.Name && p.Subject == subject && p.Metric == m.name {
 				line.X, line.Y = append(line.X, float64(p.Size)), append(line.Y, p.Value)
@@ -124,7 +124,7 @@ func growthTable(g *grow.Growth, curve string) Table {
 		if !ok {
 			at = len(t.Rows)
 			rows[key] = at
-			t.Rows = append(t.Rows, append([]string{chart.Short(float64(p.Size)), p.Subject}, make([]string, len(metrics))...))
+			t.Rows = append(t.Rows, append([]string{Short(float64(p.Size)), p.Subject}, make([]string, len(metrics))...))
 		}
 		m := metric{p.Metric, p.Unit}
 		t.Rows[at][column[m]] = m.format(p.Value)

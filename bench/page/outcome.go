@@ -8,13 +8,13 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // SetOutcome shows the verdict, the failures, the conclusion and the commit at the top of the page and of the picture. It replaces an
 // earlier outcome. The zero Outcome shows nothing.
 func (p *Page) SetOutcome(o load.Outcome) {
-	p.banner = banner{Verdict: messages.Printable(o.Verdict), Commit: messages.Printable(o.Commit), Ink: inkWarning}
+	p.banner = banner{Verdict: text.Printable(o.Verdict), Commit: text.Printable(o.Commit), Ink: inkWarning}
 	switch o.Verdict {
 	case load.VerdictPassed:
 		p.banner.Ink = inkPassed
@@ -29,10 +29,10 @@ func (p *Page) SetOutcome(o load.Outcome) {
 			p.banner.Ink = inkWarning
 		}
 	}
-	for _, text := range o.Failures {
+	for _, s := range o.Failures {
 		if o.Conclusion != nil {
-			text = summary.WithoutLimit(text)
+			s = summary.WithoutLimit(s)
 		}
-		p.banner.Failures = append(p.banner.Failures, messages.Printable(text))
+		p.banner.Failures = append(p.banner.Failures, text.Printable(s))
 	}
 }

@@ -7,8 +7,7 @@ import (
 	"html/template"
 	"io"
 
-	"github.com/troupekeeper/troupe/bench/chart"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 // Page is what is shown, from top to bottom.
@@ -18,7 +17,7 @@ type Page struct {
 	Lead     []string
 	Sections []Section
 	// Picture is what the PNG shows, if not the charts of all sections.
-	Picture []chart.Drawing
+	Picture []Drawing
 
 	banner banner
 }
@@ -28,7 +27,7 @@ type Section struct {
 	Title    string
 	Text     []string
 	Tables   []Table
-	Drawings []chart.Drawing
+	Drawings []Drawing
 }
 
 // Table has a head and rows; all but the first column are figures.
@@ -39,9 +38,9 @@ type Table struct {
 }
 
 var tmpl = template.Must(template.New("page").Funcs(template.FuncMap{
-	"styles": func() template.CSS { return template.CSS(chart.Styles()) },
+	"styles": func() template.CSS { return template.CSS(Styles()) },
 	"banner": func(p *Page) banner { return p.banner },
-	"svg":    func(d chart.Drawing) template.HTML { return template.HTML(chart.SVG(d)) },
+	"svg":    func(d Drawing) template.HTML { return template.HTML(SVG(d)) },
 }).Parse(`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <title>{{.Title}}</title>
@@ -96,13 +95,13 @@ func (p *Page) WritePNG(w io.Writer) error {
 	}
 	if alone := p.banner; len(all) == 0 && alone.Verdict != "" {
 		alone.width = 1000
-		return chart.WritePNG(w, 1, alone)
+		return WritePNG(w, 1, alone)
 	}
 	if len(all) == 0 {
 		return errors.New("nothing to draw: there are no measurements")
 	}
 	columns := min(2, len(all))
-	return chart.WritePNG(w, columns, p.banner.above(all, columns)...)
+	return WritePNG(w, columns, p.banner.above(all, columns)...)
 }
 
 // Save writes the page to an HTML file, a PNG file or both; an empty name

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/compare"
 	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/figure"
@@ -119,7 +118,7 @@ func TestPageOfFailOver(t *testing.T) {
 	f.Breaks = []failover.Break{{AtSeconds: 1, NobodyMS: 231, AllMS: 260, Clients: 3}, {AtSeconds: 2, AllMS: 90, Clients: 1, Lasting: true}}
 	f.Impact = &failover.Impact{Surviving: failover.Losses{FailedRequests: 4321}, WrongReplies: 2}
 	text := checkPage(t, OfFailOver(f))
-	if bars, ok := OfFailOver(f).Sections[1].Drawings[1].(*chart.Bars); !ok || !bars.SharedScale {
+	if bars, ok := OfFailOver(f).Sections[1].Drawings[1].(*Bars); !ok || !bars.SharedScale {
 		t.Error("the outages are not drawn to one scale")
 	}
 	for _, want := range []string{"longest pause: 260 ms", "4,321", "Wrong replies: 2", "231 ms", "1 of 3", "not by the end of the run"} {

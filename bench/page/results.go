@@ -9,9 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/load"
 )
@@ -55,7 +53,7 @@ func OfResults(results []*load.Result) *Page {
 		p.Sections = append(p.Sections, Section{Title: "Notes", Text: notes})
 	}
 	charts := timelineOf(results)
-	var bars []chart.Drawing
+	var bars []Drawing
 	for _, group := range groupsOf(results) {
 		charts = append(charts, distributionOf(group))
 		if len(group.kinds) > 1 {
@@ -79,7 +77,7 @@ func outcomeOf(results []*load.Result) load.Outcome {
 		o.Commit = cmp.Or(o.Commit, r.Commit)
 		o.Conclude(judged.Judge(), interrupted)
 	}
-	if o.Verdict == load.VerdictPassed && slices.ContainsFunc(results, saved.ThresholdsUnknown) {
+	if o.Verdict == load.VerdictPassed && slices.ContainsFunc(results, ThresholdsUnknown) {
 		o.Verdict = ""
 	}
 	return o
@@ -106,18 +104,18 @@ func thresholdsOf(results []*load.Result) []string {
 func parametersOf(r *load.Result) []string {
 	parts := []string{r.Title, r.Definition, fmt.Sprintf("connections %d", r.Sessions)}
 	switch {
-	case saved.Workload(r) != "":
+	case Workload(r) != "":
 		if r.Rate > 0 {
-			parts = append(parts, fmt.Sprintf("scheduled at %s/s on average", chart.Short(r.Rate)))
+			parts = append(parts, fmt.Sprintf("scheduled at %s/s on average", Short(r.Rate)))
 		}
 	case r.Window > 0:
 		parts = append(parts, fmt.Sprintf("window %d", r.Window))
 		if r.Keys > 0 {
-			parts = append(parts, fmt.Sprintf("%s keys of %d bytes", chart.Short(float64(r.Keys)), r.ValueBytes))
+			parts = append(parts, fmt.Sprintf("%s keys of %d bytes", Short(float64(r.Keys)), r.ValueBytes))
 		}
 		how := "closed loop"
 		if r.Rate > 0 {
-			how = fmt.Sprintf("open loop at %s/s", chart.Short(r.Rate))
+			how = fmt.Sprintf("open loop at %s/s", Short(r.Rate))
 		}
 		parts = append(parts, how)
 	}
@@ -127,7 +125,7 @@ func parametersOf(r *load.Result) []string {
 // leadOf says in one line what was run.
 func leadOf(r *load.Result) string {
 	text := fmt.Sprintf("%s: %s; %s from %s on %s",
-		r.Scenario, strings.Join(parametersOf(r), ", "), chart.Duration(r.Seconds*1e6), r.Began, strings.Join(r.Servers, ", "))
+		r.Scenario, strings.Join(parametersOf(r), ", "), Duration(r.Seconds*1e6), r.Began, strings.Join(r.Servers, ", "))
 	if r.ServerVersion != "" {
 		text += " (" + r.ServerVersion + ")"
 	}
@@ -158,7 +156,7 @@ func tableOf(results []*load.Result) Table {
 	for _, r := range results {
 		for _, l := range summary.Rows(r.Latency, r.Answers) {
 			row := []string{r.Scenario, l.Op, figure.Count(float64(l.Count)), figure.Count(float64(l.Count) / max(r.Seconds, 1e-9))}
-			t.Rows = append(t.Rows, append(row, summary.Percentiles(l, chart.Duration, 50, 90, 99, 99.9, 100)...))
+			t.Rows = append(t.Rows, append(row, summary.Percentiles(l, Duration, 50, 90, 99, 99.9, 100)...))
 		}
 	}
 	return t
@@ -192,7 +190,7 @@ func groupsOf(results []*load.Result) []kindGroup {
 	var shared kindGroup
 	var separate []kindGroup
 	for _, r := range results {
-		parts := (len(r.Latency) + chart.SeriesInks - 1) / chart.SeriesInks
+		parts := (len(r.Latency) + SeriesInks - 1) / SeriesInks
 		for part := range parts { // Even parts leave no request type alone, without a legend or bars.
 			latencies := r.Latency[part*len(r.Latency)/parts : (part+1)*len(r.Latency)/parts]
 			group := kindGroup{suffix: ": " + r.Scenario}
@@ -201,7 +199,7 @@ func groupsOf(results []*load.Result) []kindGroup {
 			}
 			for i, l := range latencies {
 				k := kind{Latency: l, name: l.Op, ink: i, perSecond: float64(l.Count) / max(r.Seconds, 1e-9)}
-				if len(ops) <= chart.SeriesInks {
+				if len(ops) <= SeriesInks {
 					k.ink = slices.Index(ops, l.Op)
 				}
 				group.kinds = append(group.kinds, k)
@@ -220,14 +218,14 @@ func groupsOf(results []*load.Result) []kindGroup {
 }
 
 // distributionOf draws the latencies at rising percentiles. The note gives the maximum, which the curves do not reach.
-func distributionOf(g kindGroup) chart.Drawing {
+func distributionOf(g kindGroup) Drawing {
 	slowest := slices.MaxFunc(g.kinds, func(a, b kind) int { return cmp.Compare(a.MaxUS, b.MaxUS) })
-	d := &chart.Lines{Title: "Latency distribution" + g.suffix,
-		Note: fmt.Sprintf("latency at each percentile; maximum %s (%s)", chart.Duration(slowest.MaxUS), slowest.name),
-		X:    chart.Axis{Label: "percentile", Scale: chart.Nines, Format: chart.Percent},
-		Y:    chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
+	d := &Lines{Title: "Latency distribution" + g.suffix,
+		Note: fmt.Sprintf("latency at each percentile; maximum %s (%s)", Duration(slowest.MaxUS), slowest.name),
+		X:    Axis{Label: "percentile", Scale: Nines, Format: Percent},
+		Y:    Axis{Label: "latency", Scale: Log, Format: Duration}}
 	for _, k := range g.kinds {
-		s := chart.Series{Name: k.name, Ink: k.ink}
+		s := Series{Name: k.name, Ink: k.ink}
 		for _, q := range k.Curve {
 			s.X, s.Y = append(s.X, q.Percent), append(s.Y, max(q.US, 1))
 		}
@@ -237,13 +235,13 @@ func distributionOf(g kindGroup) chart.Drawing {
 }
 
 // kindsOf compares the request types. Each bar is labeled, so that the chart does not depend on color.
-func kindsOf(g kindGroup) *chart.Bars {
-	b := &chart.Bars{Title: "Request types compared" + g.suffix, Note: "each row has its own scale; percentiles need enough samples"}
+func kindsOf(g kindGroup) *Bars {
+	b := &Bars{Title: "Request types compared" + g.suffix, Note: "each row has its own scale; percentiles need enough samples"}
 	for _, k := range g.kinds {
 		b.Names, b.Inks = append(b.Names, k.name), append(b.Inks, k.ink)
 	}
 	addRow := func(label, unit string, format func(float64) string, of func(kind) float64) {
-		row := chart.BarRow{Label: label, Unit: unit}
+		row := BarRow{Label: label, Unit: unit}
 		for _, k := range g.kinds {
 			row.Values, row.Texts = append(row.Values, of(k)), append(row.Texts, fmt.Sprintf("%s (%.32s)", format(of(k)), k.name))
 		}
@@ -252,9 +250,9 @@ func kindsOf(g kindGroup) *chart.Bars {
 		}
 	}
 	addLatency := func(label string, percent float64) {
-		addRow(label, "lower is better", chart.Duration, func(k kind) float64 { return summary.Percentile(k.Latency, percent) })
+		addRow(label, "lower is better", Duration, func(k kind) float64 { return summary.Percentile(k.Latency, percent) })
 	}
-	addRow("throughput", "per second, higher is better", chart.Short, func(k kind) float64 { return k.perSecond })
+	addRow("throughput", "per second, higher is better", Short, func(k kind) float64 { return k.perSecond })
 	addLatency("median latency", 50)
 	addLatency("99th percentile", 99)
 	addLatency("99.9th percentile", 99.9)

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
 )
@@ -21,7 +20,7 @@ func TestWorkloadPageStartsWithItsOutcome(t *testing.T) {
 	p := OfResults([]*load.Result{first, &last})
 	text := checkPage(t, p)
 	top, _, _ := strings.Cut(text, "<h2>")
-	picture := chart.SVG(p.banner.above([]chart.Drawing{&chart.Lines{}}, 1)[0])
+	picture := SVG(p.banner.above([]Drawing{&Lines{}}, 1)[0])
 	for _, want := range []string{"Verdict: failed", "threshold not met: slow", "&lt;disk&gt; full", "commit: abc"} {
 		if !strings.Contains(top, want) || !strings.Contains(picture, want) {
 			t.Errorf("no %q in\n%s\nor in\n%s", want, top, picture)
@@ -41,15 +40,15 @@ func TestTimelineShowsPhasesStallsAndErrors(t *testing.T) {
 			{AtSeconds: 3.25, Seconds: 0.25, Answers: 8, P50US: 100, P99US: 2e6, Failed: 3},
 		}},
 	})
-	latency := charts[1].(*chart.Lines)
-	if want := []chart.Span{{Name: "a", To: 1}, {Name: "b", From: 1, To: 4.25}, {From: 2, To: 4}}; !slices.Equal(latency.Spans, want) {
+	latency := charts[1].(*Lines)
+	if want := []Span{{Name: "a", To: 1}, {Name: "b", From: 1, To: 4.25}, {From: 2, To: 4}}; !slices.Equal(latency.Spans, want) {
 		t.Errorf("got %v, want %v", latency.Spans, want)
 	}
 	if s := latency.Series[0]; !math.IsNaN(s.Y[slices.Index(s.X, 3)]) {
 		t.Errorf("the stall has a latency: %v", s)
 	}
 	for i, want := range []string{"b, replies: 500 at 2<", "b, 99th percentile: 2 s at 4.25<", "b, errors: 3 at 4.25<"} {
-		if !strings.Contains(chart.SVG(charts[i]), want) {
+		if !strings.Contains(SVG(charts[i]), want) {
 			t.Errorf("no %q in chart %d", want, i)
 		}
 	}
@@ -64,7 +63,7 @@ func TestNoChartRepeatsAColor(t *testing.T) {
 		colors := make(map[[2]int]bool)
 		for i, group := range groupsOf([]*load.Result{r, r, r}) {
 			for _, k := range group.kinds {
-				colors[[2]int{i, k.ink % chart.SeriesInks}] = true
+				colors[[2]int{i, k.ink % SeriesInks}] = true
 			}
 		}
 		if len(colors) != 3*ops {

@@ -7,24 +7,27 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
 // timelineOf draws throughput, latency and any errors over time. The results follow each other on one axis, without the unmeasured time
 // between them, which can be much longer than a phase.
-func timelineOf(results []*load.Result) []chart.Drawing {
-	rate, failed := chart.Series{Name: "replies"}, chart.Series{Name: "errors", Ink: int(inkFailed - chart.InkSeries)}
-	median, tail := chart.Series{Name: "median"}, chart.Series{Name: "99th percentile", Ink: 1}
-	var phases, silences []chart.Span
+func timelineOf(results []*load.Result) []Drawing {
+	rate := Series{Name: "replies"}
+	failed := Series{Name: "errors", Ink: int(inkFailed - InkSeries)}
+	median := Series{Name: "median"}
+	tail := Series{Name: "99th percentile", Ink: 1}
+	var phases, silences []Span
 	var start float64
 	var errorCount, errorsDrawn int64
-	add := func(s *chart.Series, at, y float64) { s.X, s.Y = append(s.X, start+at), append(s.Y, y) }
+	add := func(s *Series, at, y float64) {
+		s.X = append(s.X, start+at)
+		s.Y = append(s.Y, y)
+	}
 	rateNote := "verified replies on all connections"
 	for _, r := range results {
-		for _, step := range saved.FullIntervals(r) {
+		for _, step := range FullIntervals(r) {
 			add(&rate, step.AtSeconds, float64(step.Answers)/step.Seconds)
 		}
 		length := r.Seconds
@@ -37,10 +40,10 @@ func timelineOf(results []*load.Result) []chart.Drawing {
 			}
 			length, errorsDrawn = max(length, step.AtSeconds), errorsDrawn+step.Failed
 		}
-		for _, s := range []*chart.Series{&rate, &median, &tail, &failed} {
+		for _, s := range []*Series{&rate, &median, &tail, &failed} {
 			add(s, length, math.NaN())
 		}
-		phases = append(phases, chart.Span{Name: strings.TrimPrefix(r.Scenario, r.Workload+"/"), From: start, To: start + length})
+		phases = append(phases, Span{Name: strings.TrimPrefix(r.Scenario, r.Workload+"/"), From: start, To: start + length})
 		start, errorCount = start+length, errorCount+r.Refused+r.Lost+r.Wrong
 	}
 	if slices.ContainsFunc(results, func(r *load.Result) bool { return r.Disturbed }) {
@@ -52,16 +55,16 @@ func timelineOf(results []*load.Result) []chart.Drawing {
 	}
 	latencyLabel := "latency"
 	if slices.ContainsFunc(results, func(r *load.Result) bool {
-		return len(r.Latency) > 1 && saved.Workload(r) == "" && r.Scenario != "replay"
+		return len(r.Latency) > 1 && Workload(r) == "" && r.Scenario != "replay"
 	}) {
 		latencyLabel += " of the slowest request type"
 	}
-	x := chart.Axis{Label: "elapsed measured time (s)"}
-	charts := []chart.Drawing{
-		&chart.Lines{Title: "Throughput over time", Note: rateNote, Series: []chart.Series{rate}, Spans: phases,
-			X: x, Y: chart.Axis{Label: "replies per second"}},
-		&chart.Lines{Title: "Latency over time", Note: latencyNote, Series: []chart.Series{median, tail}, Spans: slices.Concat(phases, silences),
-			X: x, Y: chart.Axis{Label: latencyLabel, Scale: chart.Log, Format: chart.Duration}},
+	x := Axis{Label: "elapsed measured time (s)"}
+	charts := []Drawing{
+		&Lines{Title: "Throughput over time", Note: rateNote, Series: []Series{rate}, Spans: phases,
+			X: x, Y: Axis{Label: "replies per second"}},
+		&Lines{Title: "Latency over time", Note: latencyNote, Series: []Series{median, tail}, Spans: slices.Concat(phases, silences),
+			X: x, Y: Axis{Label: latencyLabel, Scale: Log, Format: Duration}},
 	}
 	if errorCount == 0 {
 		return charts
@@ -70,8 +73,8 @@ func timelineOf(results []*load.Result) []chart.Drawing {
 	if errorCount > errorsDrawn {
 		note += "; not drawn: " + figure.Count(float64(errorCount-errorsDrawn)) + " before or after the measured time"
 	}
-	return append(charts, &chart.Lines{Title: "Errors over time", Note: note, Series: []chart.Series{failed}, Spans: phases,
-		X: x, Y: chart.Axis{Label: "errors per interval", Whole: true}})
+	return append(charts, &Lines{Title: "Errors over time", Note: note, Series: []Series{failed}, Spans: phases,
+		X: x, Y: Axis{Label: "errors per interval", Whole: true}})
 }
 
 func gapIfZero(us float64) float64 {
@@ -82,11 +85,11 @@ func gapIfZero(us float64) float64 {
 }
 
 // extend adds a span, or lengthens the last one if the two touch.
-func extend(spans []chart.Span, from, to float64) []chart.Span {
+func extend(spans []Span, from, to float64) []Span {
 	const rounding = 1e-6
 	if n := len(spans); n > 0 && from-spans[n-1].To < rounding {
 		spans[n-1].To = to
 		return spans
 	}
-	return append(spans, chart.Span{From: from, To: to})
+	return append(spans, Span{From: from, To: to})
 }

@@ -5,7 +5,7 @@ package scenario
 import (
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 

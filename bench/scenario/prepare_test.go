@@ -6,7 +6,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 )
 
 func TestCleanRemovesEverything(t *testing.T) {

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/delay"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // delayLinks puts a relay in front of each member's quorum port and election port, until the servers are stopped.
@@ -21,7 +20,7 @@ func (s *Servers) delayLinks(roundTrip time.Duration) error {
 	for i := range s.relayed {
 		for j, port := range []*int{&s.relayed[i].QuorumPort, &s.relayed[i].ElectionPort} {
 			relay := ports[2*i+j]
-			stop, err := delay.Start(loopback(relay), loopback(*port), roundTrip)
+			stop, err := StartRelay(loopback(relay), loopback(*port), roundTrip)
 			if err != nil {
 				return err
 			}

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/orphan"
+	"github.com/troupekeeper/troupe/server/tool/orphan"
 )
 
 // stopGrace is how long a server may take to stop before it is killed. A JVM

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 

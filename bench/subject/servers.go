@@ -15,7 +15,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // The servers of a subject while they run: one, or an ensemble.

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/troupekeeper/troupe/bench/internal/commit"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 )
 
 // Subject is a server implementation under test.
@@ -72,7 +72,8 @@ func Troupe(program string, arguments ...string) (Subject, error) {
 	info, _ := buildinfo.ReadFile(path) // A wrapper script has none.
 	serve, removed := withoutSettings(path, "serve")
 	return Subject{
-		Name: "Troupe", Version: firstLine(path, "version") + deviations(arguments, removed), Commit: cmp.Or(commit.Of(info), commit.Unknown),
+		Name: "Troupe", Version: firstLine(path, "version") + deviations(arguments, removed),
+		Commit: cmp.Or(machine.CommitOf(info), machine.UnknownCommit),
 		Command: func(home string, members []Member, at int) ([]string, error) {
 			config, err := WriteConfig(home, members, at)
 			if err != nil {

@@ -7,8 +7,6 @@ import (
 	"io"
 	"net"
 	"time"
-
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 )
 
 // Errors of opening a session, with what to do about them.
@@ -51,9 +49,9 @@ func CheckGreeting(first []byte) error {
 
 // ExplainGreeting says what a connection that ends in the handshake may mean.
 func ExplainGreeting(err error) error {
-	if connlimit.Closed(err) {
+	if ClosedByConnLimit(err) {
 		return fmt.Errorf("the server closed the connection during the handshake (%w); it may have no quorum, require TLS (--tls), not be a "+
-			"ZooKeeper server, or have reached its limit per client address; to lift the limit, %s", err, connlimit.Remedy)
+			"ZooKeeper server, or have reached its limit per client address; to lift the limit, %s", err, ConnLimitRemedy)
 	}
 	return err
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/join"
+	"github.com/troupekeeper/troupe/server/feature/join"
 )
 
 // joining runs join.Bootstrap on waiting servers and the join.Reconciler actor on members, and delivers their calls.

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/server/recovery"
+	"github.com/troupekeeper/troupe/server/feature/recovery"
 )
 
 // recoveries performs the steps of the production state machine on simulated servers. Its calls reach every server that responds,

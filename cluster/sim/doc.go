@@ -126,7 +126,7 @@
 //
 // In a third of the seeds the ensemble grows from a standalone server that has served clients (operator_growth.go). The members start in
 // any order, with a slow disk, with or without bootstrapExpect, and sometimes with a second standalone server's data. TestGrowth runs only
-// this procedure, also with two voters and with an observer. server/e2e/growth_test.go covers restored data and members that run
+// this procedure, also with two voters and with an observer. server/tests/e2e/growth_test.go covers restored data and members that run
 // standalone.
 //
 // The invariants are:
@@ -143,7 +143,7 @@
 //     announces any loss.
 //
 // The simulation tracks disks itself, so these checks do not rely on the ids that servers record. TestPlantedBugs shows that each
-// invariant's check can fail. The peer, the reconciler, the decisions in server/join and the state machine of a recovery are the
+// invariant's check can fail. The peer, the reconciler, the decisions in server/feature/join and the state machine of a recovery are the
 // production code. The blocking services around those decisions, and their calls, are modeled in commands*_test.go.
 //
 // The simulated operator meets two preconditions that no server can verify. Members that "recover" cannot reach are switched off, and a
@@ -155,7 +155,7 @@
 // TestPanicInEachActor lets each kind of actor panic in each role under load. All replies must be correct, and the other members must keep
 // their clients (see the table in cluster/actor_children.go). Three tests cover real processes:
 //
-//   - TestPanicChaos in server/chaostest, with -long, does the same with the checkers of the guarantees.
-//   - TestPanicsCostWhatTheConsoleShows in server/e2e compares the console's column "After a failure" with the observed consequence.
-//   - TestPanicsInAnEnsemble in server/e2e panics on particular messages. With -v, it prints how long clients wait.
+//   - TestPanicChaos in server/tests/chaos, with -long, does the same with the checkers of the guarantees.
+//   - TestPanicsCostWhatTheConsoleShows in server/tests/e2e compares the console's column "After a failure" with the observed consequence.
+//   - TestPanicsInAnEnsemble in server/tests/e2e panics on particular messages. With -v, it prints how long clients wait.
 package sim

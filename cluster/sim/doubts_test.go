@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/server/feature/status"
 )
 
 // WithDoubts returns the options of a run in doubt mode. The argument faults is a comma-separated list of causes, or "" for all.

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/server/join"
+	"github.com/troupekeeper/troupe/server/feature/join"
 )
 
 // plantedBug is a bug that the simulation injects into the production code from the outside.

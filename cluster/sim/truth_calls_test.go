@@ -8,10 +8,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/server/feature/probes"
+	"github.com/troupekeeper/troupe/server/feature/status"
 )
 
 // The status collector and the prober block on calls between members. This file repeats their calls on the simulated network, with the
@@ -46,12 +46,12 @@ const (
 	responded
 )
 
-func (d *deployment) environment(s *server) *command.Environment {
+func (d *deployment) environment(s *server) *words.Environment {
 	l, p, c := s.life, &d.plan, config.Default()
 	c.Session.Tick, c.Ensemble.InitLimit, c.Ensemble.SyncLimit = p.tick, p.initLimit, p.syncLimit
 	c.Ensemble.LeaderServes = !p.leaderRefuses
 	c.Ensemble.ReconfigEnabled = p.reconfig && !s.withoutReconfig
-	env := &command.Environment{Config: c, Runtime: l.rt, View: l.view.Load, Board: l.board, Store: l.store}
+	env := &words.Environment{Config: c, Runtime: l.rt, View: l.view.Load, Board: l.board, Store: l.store}
 	if d.misreport != nil {
 		d.misreport(s, env)
 	}

@@ -7,9 +7,9 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/admin/probes"
-	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature/probes"
+	"github.com/troupekeeper/troupe/server/feature/status"
 )
 
 const statusIsTrue = "L4"
@@ -68,7 +68,7 @@ const refusalMemory = 20 * time.Second
 type deployment struct {
 	*World
 	wait      func(time.Duration)
-	misreport func(*server, *command.Environment) // plants a bug; may be nil
+	misreport func(*server, *words.Environment) // plants a bug; may be nil
 	writers   []*probeWriter
 	skipped   time.Duration
 }

@@ -19,7 +19,7 @@ import (
 // another data directory and from another host needs one. That rule applies only once the leader is established, because a quorum may
 // depend on members whose new addresses are not committed yet.
 //
-// The token is needed here as well as for admission and bootstrap (server/join/token.go), because a learner need not be a member:
+// The token is needed here as well as for admission and bootstrap (server/feature/join/token.go), because a learner need not be a member:
 // ZooKeeper's procedure for "reconfig -add" starts the new server first. The exemption of members lets an operator change the token in a
 // rolling restart. Only TLS or SASL therefore keeps a process from impersonating a member.
 func (a *leaderActor) refuseWithoutToken(ctx actor.Context, m link.Accepted) bool {

@@ -305,10 +305,10 @@ func (a *arena) evacuate(b uint32) {
 		}
 		here := refTo(b, at)
 		e := a.get(here)
-		if slot := a.t.holder(e.parent, text(e.name), here); slot != none {
+		if slot := a.t.holder(e.parent, asString(e.name), here); slot != none {
 			to, into := a.take(e.size)
 			copy(into, buf[at:at+e.size])
-			a.t.moved(slot, e.parent, text(e.name), here, to)
+			a.t.moved(slot, e.parent, asString(e.name), here, to)
 		}
 		at += e.size
 	}

@@ -324,7 +324,9 @@ func (o *ChildOrder) From(first int, yield func(name []byte, child Node) bool) {
 	o.list.From(first, func(name []byte, slot uint32) bool { return yield(name, Node{o.t, slot}) })
 }
 
-func (o *ChildOrder) name(slot uint32) string { return text(o.t.arena.name(o.t.nodes.at(slot).ref)) }
+func (o *ChildOrder) name(slot uint32) string {
+	return asString(o.t.arena.name(o.t.nodes.at(slot).ref))
+}
 
 func (o *ChildOrder) nodeAdded(slot uint32) {
 	switch name := o.name(slot); {

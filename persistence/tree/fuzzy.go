@@ -73,15 +73,15 @@ func (l *FuzzyLoader) AddNode(path []byte, r *NodeRecord) error {
 		return nil
 	}
 	at := bytes.LastIndexByte(path, '/')
-	if at < 0 || path[0] != '/' || !validName(text(path[at+1:])) {
+	if at < 0 || path[0] != '/' || !validName(asString(path[at+1:])) {
 		return fmt.Errorf("%w: invalid node path %q", ErrRecord, path)
 	}
 	if r.Parent = l.parentSlot(path[:at]); r.Parent == none {
 		return fmt.Errorf("%w: node %s appears before its parent", ErrRecord, path)
 	}
 	r.Name = path[at+1:]
-	hash := t.hash(r.Parent, text(r.Name))
-	if t.findHash(hash, r.Parent, text(r.Name)) != none {
+	hash := t.hash(r.Parent, asString(r.Name))
+	if t.findHash(hash, r.Parent, asString(r.Name)) != none {
 		return fmt.Errorf("%w: duplicate node %s", ErrRecord, path)
 	}
 	r.Slot = t.newSlot()
@@ -106,5 +106,5 @@ func (l *FuzzyLoader) parentSlot(path []byte) uint32 {
 		return last.slot
 	}
 	l.line = l.line[:1] // the cached ancestors do not apply to this path
-	return l.t.find(text(path))
+	return l.t.find(asString(path))
 }

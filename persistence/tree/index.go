@@ -207,7 +207,7 @@ func (t *Tree) fillIndex() ref {
 		n := 0
 		for ; n < PrefetchGroup && slot != none; n, slot = n+1, t.nodes.next(slot+1) {
 			r := t.nodes.at(slot).ref
-			hash := t.hash(t.arena.parent(r), text(t.arena.name(r)))
+			hash := t.hash(t.arena.parent(r), asString(t.arena.name(r)))
 			s := t.index.segment(hash)
 			hashes[n], slots[n], homes[n] = hash, slot, &s.places[s.home(uint32(hash))]
 		}
@@ -242,5 +242,5 @@ func (s *indexSegment) putNew(p place, same func(a, b ref) bool) ref {
 }
 
 func (t *Tree) sameName(a, b ref) bool {
-	return t.arena.match(a, t.arena.parent(b), text(t.arena.name(b)))
+	return t.arena.match(a, t.arena.parent(b), asString(t.arena.name(b)))
 }

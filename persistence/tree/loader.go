@@ -8,7 +8,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/readahead"
+	"github.com/troupekeeper/troupe/persistence/internal/readahead"
 )
 
 // Loader builds a tree from the records of a snapshot. Records that contradict each other give an error that wraps
@@ -171,7 +171,7 @@ func (t *Tree) setRecord(slot, parent uint32, r *NodeRecord, acl uint32) {
 	nd := t.nodes.at(slot)
 	nd.czxid, nd.mzxid, nd.times, nd.version = r.Czxid, r.Mzxid, t.timesOf(r.Ctime, r.Mtime), r.Version
 	*t.metaOf(nd) = meta(acl) // there is a dir if a child came before
-	nd.ref = t.arena.add(parent, text(r.Name), r.Data)
+	nd.ref = t.arena.add(parent, asString(r.Name), r.Data)
 	t.acls.entries[acl].refs++
 	if nd.dir() == none && (r.Creates != 0 || r.Pzxid != r.Czxid) {
 		t.addDir(nd)
@@ -196,7 +196,7 @@ func (l *Loader) checkNode(r *NodeRecord) error {
 		if r.Parent != rootSlot || len(r.Name) > 0 {
 			return fmt.Errorf("%w: the root has parent %d and name %q", ErrRecord, r.Parent, r.Name)
 		}
-	case !validName(text(r.Name)):
+	case !validName(asString(r.Name)):
 		return fmt.Errorf("%w: node %d has the invalid name %q", ErrRecord, r.Slot, r.Name)
 	}
 	return nil

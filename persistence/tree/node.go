@@ -237,7 +237,7 @@ func (t *Tree) path(slot uint32) string {
 		size--
 		buf[size] = '/'
 	}
-	return text(buf)
+	return asString(buf)
 }
 
 // nodeTimes are ctime and mtime, milliseconds since 1970, in 48 bits each. A time that is thousands of years away, as a put may give a

@@ -93,7 +93,7 @@ func (t *Tree) descendAll(d *descents, depth int, hints *Hints) {
 
 // LookupHinted is like Lookup, but faster if the hint is correct.
 func (t *Tree) LookupHinted(path []byte, h Hint) (Node, bool) {
-	return t.LookupStringHinted(text(path), h)
+	return t.LookupStringHinted(asString(path), h)
 }
 
 // LookupStringHinted is like LookupHinted for a string.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // A client limits the subtree of /a/b by creating /zookeeper/quota/a/b/zookeeper_limits, which registers the path, and
@@ -104,9 +105,9 @@ func (t *Tree) ExceededQuotas() []Quota {
 func (q Quota) Excess() string {
 	switch {
 	case q.CountHard >= 0 && q.UsedCount > q.CountHard:
-		return fmt.Sprintf("%s and a limit of %d", messages.Plural(q.UsedCount, "node"), q.CountHard)
+		return fmt.Sprintf("%s and a limit of %d", text.Plural(q.UsedCount, "node"), q.CountHard)
 	case q.BytesHard >= 0 && q.UsedBytes > q.BytesHard:
-		return fmt.Sprintf("%s and a limit of %d", messages.Plural(q.UsedBytes, "byte"), q.BytesHard)
+		return fmt.Sprintf("%s and a limit of %d", text.Plural(q.UsedBytes, "byte"), q.BytesHard)
 	}
 	return ""
 }

@@ -175,7 +175,7 @@ const nodeFields = 14
 // encode writes nil for a mzxid or pzxid that equals the czxid, and for an mtime that equals the ctime: most nodes are
 // never changed.
 func (r *NodeRecord) encode(b []byte) []byte {
-	out := msgpack.Buffer(b).Array(nodeFields).Uint(uint64(r.Slot)).Uint(uint64(r.Parent)).Str(text(r.Name)).Bin(r.Data)
+	out := msgpack.Buffer(b).Array(nodeFields).Uint(uint64(r.Slot)).Uint(uint64(r.Parent)).Str(asString(r.Name)).Bin(r.Data)
 	out = out.Uint(uint64(r.Czxid))
 	out = appendUnless(out, uint64(r.Mzxid), uint64(r.Czxid))
 	out = appendUnless(out, uint64(r.Pzxid), uint64(r.Czxid)).Int(r.Ctime)

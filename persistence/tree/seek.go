@@ -25,7 +25,7 @@ func (t *Tree) seek(path string) uint32 {
 	if t.isAt(path, t.expected) {
 		return uint32(t.expected)
 	}
-	if path == text(t.last.path) {
+	if path == asString(t.last.path) {
 		return t.last.slot
 	}
 	parent := t.seekParent(path)
@@ -38,7 +38,7 @@ func (t *Tree) seek(path string) uint32 {
 // seekParent returns the slot of a path's parent, which becomes the cached position if it exists. The path must start with a slash.
 func (t *Tree) seekParent(path string) uint32 {
 	p := &t.last
-	if isChild(path, text(p.path)) {
+	if isChild(path, asString(p.path)) {
 		return p.slot
 	}
 	parent := path[:strings.LastIndexByte(path, '/')]
@@ -51,11 +51,11 @@ func (t *Tree) seekParent(path string) uint32 {
 
 // findNear resolves a path from a position or from the root, whichever takes fewer steps.
 func (t *Tree) findNear(p *position, path string) uint32 {
-	if ancestor, rest, ok := t.closeAncestor(text(p.path), p.slot, path); ok {
+	if ancestor, rest, ok := t.closeAncestor(asString(p.path), p.slot, path); ok {
 		return t.findBelow(ancestor, rest)
 	}
-	common := commonPath(path, text(p.path))
-	up := strings.Count(text(p.path[common:]), "/")
+	common := commonPath(path, asString(p.path))
+	up := strings.Count(asString(p.path[common:]), "/")
 	if up > strings.Count(path[:common], "/") {
 		return t.findBelow(rootSlot, path)
 	}
@@ -98,7 +98,8 @@ func commonPath(a, b string) int {
 // leave updates the cached position just before a node is removed.
 func (t *Tree) leave(slot uint32) {
 	if p := &t.last; slot == p.slot && slot != rootSlot {
-		p.path, p.slot = p.path[:strings.LastIndexByte(text(p.path), '/')], t.parent(slot)
+		p.path = p.path[:strings.LastIndexByte(asString(p.path), '/')]
+		p.slot = t.parent(slot)
 	}
 }
 

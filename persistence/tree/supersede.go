@@ -88,9 +88,9 @@ func (s *Supersession) Finish(was *Tree, minDelay int32) (outdated bool) {
 func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 	t, shared := s.t, 0
 	if slot == none {
-		t.tombstones.add(hashPath(text(path)), Node{was, old}.Counters())
+		t.tombstones.add(hashPath(asString(path)), Node{was, old}.Counters())
 	} else {
-		s.raise(slot, text(path), was, old, 0)
+		s.raise(slot, asString(path), was, old, 0)
 	}
 	if len(path) > 1 {
 		path = append(path, '/')
@@ -99,7 +99,7 @@ func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 		for child := range (Node{t, slot}).Children {
 			name, match := child.Name(), none
 			if old != none {
-				match = was.findChild(old, text(name))
+				match = was.findChild(old, asString(name))
 			}
 			if match != none {
 				shared++
@@ -111,7 +111,7 @@ func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 		return
 	}
 	for child := range (Node{was, old}).Children {
-		if name := child.Name(); slot == none || t.findChild(slot, text(name)) == none {
+		if name := child.Name(); slot == none || t.findChild(slot, asString(name)) == none {
 			s.visit(none, append(path, name...), was, child.slot)
 		}
 	}

@@ -113,7 +113,7 @@ func (t *Tree) Digest() uint64 { return t.digest }
 // Lookup finds a node. A malformed path names no node, except for the empty one, which names the root as in
 // ZooKeeper. It allocates nothing.
 func (t *Tree) Lookup(path []byte) (Node, bool) {
-	return t.LookupString(text(path))
+	return t.LookupString(asString(path))
 }
 
 // LookupString is Lookup for a string.
@@ -249,7 +249,7 @@ func (t *Tree) removeNode(slot uint32) {
 		t.cursors.nodeRemoved(t, parent, slot)
 	}
 	name := t.arena.name(nd.ref)
-	t.index.remove(t.hash(parent, text(name)), nd.ref)
+	t.index.remove(t.hash(parent, asString(name)), nd.ref)
 	d := t.dirs.at(t.nodes.at(parent).dir())
 	if nd.prev == none {
 		d.first = nd.next
@@ -296,7 +296,8 @@ func (t *Tree) setEntry(slot uint32, data []byte) {
 	if t.arena.overwrite(nd.ref, data) {
 		return
 	}
-	parent, name := t.parent(slot), text(t.arena.name(nd.ref))
+	parent := t.parent(slot)
+	name := asString(t.arena.name(nd.ref))
 	to := t.arena.add(parent, name, data)
 	old := nd.ref // read after add, which may have moved it
 	t.moved(slot, parent, name, old, to)
@@ -343,7 +344,7 @@ func (t *Tree) walk(slot uint32, visit func(slot uint32)) {
 	}
 }
 
-// text is b as a string without a copy. Of bytes in the arena it is for the moment alone: the next change may move them.
-func text(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+// asString is b as a string without a copy. Of bytes in the arena it is for the moment alone: the next change may move them.
+func asString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 func isUnder(path, prefix string) bool { return path != prefix && messages.HasPathPrefix(path, prefix) }

@@ -6,6 +6,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Notice reports something that recovery met and dealt with: the torn end of the
@@ -44,7 +45,7 @@ func (n Notice) String() string {
 func CutRemedy(file string, off int64) string {
 	return "restore the file from a copy; in an ensemble, start the other members instead, from which this one then repairs itself" +
 		"; as a last resort, discard the log from this offset, as the server's user, with: troupe log check --cut " +
-		messages.ShellWord(fmt.Sprintf("%s@%d", file, off))
+		text.ShellWord(fmt.Sprintf("%s@%d", file, off))
 }
 
 // UnknownRemedy is CutRemedy for bytes that are whole but mean nothing to this release. A newer one has very likely written them, and

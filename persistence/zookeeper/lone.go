@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // LoneSnapshotRemedy explains how to import a snapshot that has another name or place, as the file from ZooKeeper's snapshot command does.
@@ -32,7 +33,7 @@ func (p *replay) acceptLone() error {
 	}
 	if nodes := p.b.withoutACL; len(nodes) > 0 {
 		p.missing = append(p.missing, fmt.Sprintf("the snapshot lacks the ACL of %s, starting with %s: only a super user has access until it "+
-			"sets another ACL", messages.Plural(len(nodes), "node"), nodes[0].path))
+			"sets another ACL", text.Plural(len(nodes), "node"), nodes[0].path))
 	}
 	return nil
 }

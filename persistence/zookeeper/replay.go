@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
@@ -162,10 +163,10 @@ const digestRemedy = otherMemberRemedy + ". If node names contain non-ASCII char
 func target(body messages.TxnBody) string {
 	switch b := body.(type) {
 	case *messages.CloseSessionTxn:
-		return "with " + messages.Plural(len(b.Paths), "node")
+		return "with " + text.Plural(len(b.Paths), "node")
 	case *messages.MultiTxn:
 		if len(b.Ops) > 0 {
-			return fmt.Sprintf("of %s, the first on %s", messages.Plural(len(b.Ops), "operation"), target(b.Ops[0].Body))
+			return fmt.Sprintf("of %s, the first on %s", text.Plural(len(b.Ops), "operation"), target(b.Ops[0].Body))
 		}
 	}
 	return messages.TxnPath(body)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/server/feature/status"
 )
 
 // actorsRoute responds with the status.Actors of this server, or of the member in the parameter "member".

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // streams returns the handlers of the commands whose response is not a JSON document, keyed by each command's primary name.
@@ -115,9 +115,9 @@ func (a *Server) takeBackup(r *http.Request, allowIncomplete bool) (*backup.Stre
 		err = fmt.Errorf("%w. To save this server's own data, which may lack acknowledged writes: "+
 			"troupe backup save --allow-incomplete (or GET /backup?allow_incomplete)", err)
 	}
-	about, _ := command.Find("snapshot")
+	about, _ := words.Find("snapshot")
 	caller := access.CallerOf(r.Context())
-	command.Audit(a.env, about, command.Operator{Address: caller.Address, IDs: caller.IDs}, err != nil)
+	words.Audit(a.env, about, words.Operator{Address: caller.Address, IDs: caller.IDs}, err != nil)
 	if err != nil && !errors.Is(err, context.Canceled) {
 		a.log.Warn().Err(err).Msg("failed to take the requested backup")
 	}
@@ -175,7 +175,7 @@ func backupHeaders(h http.Header, stream *backup.Stream) {
 // snapshotCommand implements ZooKeeper's snapshot command. It sends the same file as backupRoute, but honors admin.snapshot.enabled,
 // applies the command's rate limit, and reports errors in the command response format.
 func (a *Server) snapshotCommand() http.HandlerFunc {
-	about, _ := command.Find("snapshot")
+	about, _ := words.Find("snapshot")
 	limit := newRateLimit(a.env, a.env.Config.Admin)
 	return func(w http.ResponseWriter, r *http.Request) {
 		if about.Off(a.env.Config) {
@@ -213,8 +213,8 @@ func (a *Server) snapshotCommand() http.HandlerFunc {
 }
 
 // writeCommand writes a command response that contains only the error, if any.
-func (a *Server) writeCommand(w http.ResponseWriter, about command.Info, status int, problem string) {
-	body, err := command.RejectionJSON(about.Names[0], problem)
+func (a *Server) writeCommand(w http.ResponseWriter, about words.Info, status int, problem string) {
+	body, err := words.RejectionJSON(about.Names[0], problem)
 	if err != nil {
 		status = http.StatusInternalServerError
 	}

@@ -10,12 +10,10 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/bucket"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/internal/jsoncall"
-	"github.com/troupekeeper/troupe/server/internal/leadercall"
-	"github.com/troupekeeper/troupe/server/internal/lineage"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/lineage"
+	"github.com/troupekeeper/troupe/persistence/bucket"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -38,10 +36,10 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 	var leaderErr error
 	if _, member := a.env.Ensemble(); member {
 		var c *archive.Catalog
-		c, leaderErr = leadercall.Do(r.Context(), a.leaderID, func(ctx context.Context, id messages.ServerID) (*archive.Catalog, error) {
+		c, leaderErr = members.CallLeader(r.Context(), a.leaderID, func(ctx context.Context, id messages.ServerID) (*archive.Catalog, error) {
 			switch id {
 			case 0:
-				return nil, leadercall.Transient(errors.New("the ensemble has no leader"))
+				return nil, members.Transient(errors.New("the ensemble has no leader"))
 			case a.env.Members.Self():
 				return a.catalog(ctx, withRanges)
 			}
@@ -129,7 +127,7 @@ func (a *Server) catalog(ctx context.Context, withRanges bool) (*archive.Catalog
 // registerBackupListCall lets other members list and read this server's backups.
 func (a *Server) registerBackupListCall() {
 	a.env.Members.Handle(backupFileCall, a.serveBackupFile)
-	jsoncall.Handle(a.env.Members, backupListCall, func(ctx context.Context, withRanges bool) (*archive.Catalog, error) {
+	members.HandleJSON(a.env.Members, backupListCall, func(ctx context.Context, withRanges bool) (*archive.Catalog, error) {
 		if withRanges { // the headers alone are cheap, and the caller may hold this server's last slot
 			if err := a.slots.history.acquire(ctx); err != nil {
 				return nil, err

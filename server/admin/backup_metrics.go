@@ -3,7 +3,7 @@ package admin
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // startBackupMetrics exports the metrics of scheduled backups, if a schedule is configured.

@@ -12,11 +12,10 @@ import (
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/backup/encryption"
-	"github.com/troupekeeper/troupe/server/bucket"
-	"github.com/troupekeeper/troupe/server/errcode"
-	"github.com/troupekeeper/troupe/server/internal/leadercall"
+	"github.com/troupekeeper/troupe/messages/errcode"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/persistence/bucket"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -73,9 +72,9 @@ func (a *Server) namedBackup(r *http.Request) (_ *storedBackup, status int, err 
 	s, member := a.env.Ensemble()
 	remote := member && s.Leader != 0 && s.Leader != a.env.Members.Self()
 	if remote {
-		stored, err = leadercall.Do(r.Context(), a.leaderID, func(ctx context.Context, id messages.ServerID) (*storedBackup, error) {
+		stored, err = members.CallLeader(r.Context(), a.leaderID, func(ctx context.Context, id messages.ServerID) (*storedBackup, error) {
 			if id == 0 {
-				return nil, leadercall.Transient(errors.New("the ensemble has no leader"))
+				return nil, members.Transient(errors.New("the ensemble has no leader"))
 			}
 			return receiveBackupFile(a.env.Members.Call(ctx, id, backupFileCall, name, nil))
 		})

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // TestOnlyARoleProtectsAnOperatorConnection checks that slow requests from callers without a role cannot occupy all operator connections.

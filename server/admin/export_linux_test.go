@@ -10,9 +10,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // Capture returns the admin servers that are started during a call of start. The test must not be parallel.
@@ -35,7 +35,7 @@ type ServedRoute struct {
 	Need       access.Role
 	Strict     bool // parameters other than the following are rejected
 	Parameters []string
-	Command    *command.Info
+	Command    *words.Info
 }
 
 // ServedRoutes returns the routes and commands by method and path.
@@ -51,7 +51,7 @@ func (a *Server) ServedRoutes() map[string]ServedRoute {
 		}
 		all[name] = ServedRoute{Need: ruleOf(&r, request).Need, Strict: strict(&r), Parameters: r.Parameters}
 	}
-	for _, c := range command.List() {
+	for _, c := range words.List() {
 		method := http.MethodGet
 		if c.Post {
 			method = http.MethodPost

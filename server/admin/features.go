@@ -4,13 +4,13 @@ import (
 	"context"
 	"os"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/console"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/internal/symptoms"
-	"github.com/troupekeeper/troupe/server/internal/tracing"
-	"github.com/troupekeeper/troupe/server/status"
-	"github.com/troupekeeper/troupe/server/takeover"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/console"
+	"github.com/troupekeeper/troupe/server/feature/monitor"
+	"github.com/troupekeeper/troupe/server/feature/status"
+	"github.com/troupekeeper/troupe/server/feature/takeover"
+	"github.com/troupekeeper/troupe/server/feature/trace"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // ownFeatures lists the features that Start provides to every caller. They start in this order and stop in reverse order. New features
@@ -19,12 +19,12 @@ var ownFeatures = []func(*Server) (feature.Parts, error){
 	(*Server).startPeriods,
 	(*Server).startBackupMetrics,
 	(*Server).startTakeover,
-	func(a *Server) (feature.Parts, error) { return symptoms.Start(a.env) },
+	func(a *Server) (feature.Parts, error) { return monitor.StartSymptoms(a.env) },
 	(*Server).startStatus,
 	(*Server).closePortsAtStop, // waits for requests that use the features above, after those below have closed their endless streams
 	(*Server).startConsole,
 	(*Server).startFeed,
-	func(a *Server) (feature.Parts, error) { return tracing.Start(a.env) },
+	func(a *Server) (feature.Parts, error) { return trace.Start(a.env) },
 	(*Server).openPorts,
 }
 

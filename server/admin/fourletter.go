@@ -7,10 +7,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
 )
 
-func wordProps(env *command.Environment, server *Server) *actor.Props {
+func wordProps(env *words.Environment, server *Server) *actor.Props {
 	running := make(chan struct{}, maxKeeperWords)
 	return env.Runtime.PinnedProps("commands", func() actor.Actor {
 		return &wordActor{env: env, server: server, running: running, log: env.Runtime.Log.With().Str("component", "commands").Logger()}
@@ -19,7 +19,7 @@ func wordProps(env *command.Environment, server *Server) *actor.Props {
 
 // wordActor is the front end of the four-letter words.
 type wordActor struct {
-	env     *command.Environment
+	env     *words.Environment
 	log     zerolog.Logger
 	server  *Server       // runs Keeper's words; nil if there are none
 	running chan struct{} // has an element for each of Keeper's words in progress
@@ -48,7 +48,7 @@ func (a *wordActor) answer(m *messages.FourLetterWord) {
 	text := []byte("the command failed; see the server log\n")
 	defer func() { a.reply(m.Conn, text) }()
 	who := auth.PeerIdentity(auth.Peer{Remote: a.env.Runtime.Conns.Remote(m.Conn)})
-	text = command.AnswerWordTo(a.env, command.Operator{Address: who.ID, IDs: []messages.Identity{who}}, m.Word, m.Argument)
+	text = words.AnswerWordTo(a.env, words.Operator{Address: who.ID, IDs: []messages.Identity{who}}, m.Word, m.Argument)
 }
 
 // reply sends the text and closes the connection.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/wording"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // A port without a login trusts callers because of where they are: on this machine, or in this network. However, a browser in such a
@@ -76,7 +76,7 @@ func onlySafeNames(c config.Admin, machine string, next http.HandlerFunc) http.H
 
 // hostName normalizes a Host header for comparison and removes its port. An HTTP/1.0 client may omit the header.
 func hostName(host string) string {
-	host = strings.TrimSuffix(strings.TrimPrefix(wording.Host(host), "["), "]")
+	host = strings.TrimSuffix(strings.TrimPrefix(text.Host(host), "["), "]")
 	return strings.ToLower(strings.TrimSuffix(host, "."))
 }
 

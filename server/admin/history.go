@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server/errcode"
-	"github.com/troupekeeper/troupe/server/history"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/persistence/history"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/stages"
 )

@@ -15,13 +15,13 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/notation"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/history"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/backup/archive"
-	"github.com/troupekeeper/troupe/server/history"
-	"github.com/troupekeeper/troupe/server/putback"
-	"github.com/troupekeeper/troupe/server/restore"
+	"github.com/troupekeeper/troupe/server/feature/restore"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 func writeAnswer(w io.Writer, answer any) error { return json.NewEncoder(w).Encode(answer) }
@@ -34,7 +34,7 @@ type Undeletion struct {
 	DeletedMs int64  `json:"deleted_ms,omitempty"`
 	Session   string `json:"deleted_by_session,omitempty"`
 	User      string `json:"deleted_by_user,omitempty"` // set in a dry run, if it is known
-	putback.Undeleted
+	restore.Undeleted
 	DryRun   bool   `json:"dry_run"`
 	Finished bool   `json:"finished"`
 	Error    string `json:"error,omitempty"`
@@ -88,8 +88,8 @@ func (a *Server) undelete(w http.ResponseWriter, r *http.Request, from history.S
 		name(&deletion)
 		out.User = deletion.User
 	}
-	err = a.putBack(w, r, "undelete", out.DryRun, func(t putback.Target, report func(any)) (err error) {
-		out.Undeleted, err = putback.Undelete(r.Context(), t, found, out.As, out.DryRun, func(u putback.Undeleted) {
+	err = a.putBack(w, r, "undelete", out.DryRun, func(t restore.Target, report func(any)) (err error) {
+		out.Undeleted, err = restore.Undelete(r.Context(), t, found, out.As, out.DryRun, func(u restore.Undeleted) {
 			out.Undeleted = u
 			report(&out)
 		})
@@ -110,11 +110,11 @@ func (a *Server) failBuild(w http.ResponseWriter, status int, err error) {
 // putBack runs and audits an operation with superuser access to this ensemble. A dry run gets no client. report sends a line of progress
 // if one is due.
 func (a *Server) putBack(
-	w http.ResponseWriter, r *http.Request, operation string, dryRun bool, run func(t putback.Target, report func(any)) error,
+	w http.ResponseWriter, r *http.Request, operation string, dryRun bool, run func(t restore.Target, report func(any)) error,
 ) (err error) {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
-	t := putback.Target{Read: func(f func(*tree.Tree)) error { return a.readTree(r.Context(), f) }}
+	t := restore.Target{Read: func(f func(*tree.Tree)) error { return a.readTree(r.Context(), f) }}
 	if !a.env.Config.Client.KeeperCompatible { // Keeper's clients have a higher limit
 		t.MaxRequest = int(a.env.Config.Limits.FrameMax)
 	}
@@ -159,7 +159,7 @@ func (a *Server) readTree(ctx context.Context, f func(*tree.Tree)) error {
 
 // SubtreeRestore is one line of the /restore/subtree response. The last line has Finished or Error set.
 type SubtreeRestore struct {
-	putback.Difference
+	restore.Difference
 	DryRun   bool   `json:"dry_run"`
 	Finished bool   `json:"finished"`
 	Error    string `json:"error,omitempty"`
@@ -190,13 +190,13 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 		a.failBuild(w, http.StatusBadRequest, err)
 		return
 	}
-	err = a.putBack(w, r, "restoreSubtree", out.DryRun, func(t putback.Target, report func(any)) (err error) {
+	err = a.putBack(w, r, "restoreSubtree", out.DryRun, func(t restore.Target, report func(any)) (err error) {
 		if out.DryRun {
-			out.Difference, err = putback.Compare(r.Context(), t, q.Path, then)
+			out.Difference, err = restore.Compare(r.Context(), t, q.Path, then)
 			return err
 		}
-		progress := func(d putback.Difference) { report(SubtreeRestore{Difference: d}) }
-		out.Difference, err = putback.RestoreSubtree(r.Context(), t, q.Path, then, progress)
+		progress := func(d restore.Difference) { report(SubtreeRestore{Difference: d}) }
+		out.Difference, err = restore.RestoreSubtree(r.Context(), t, q.Path, then, progress)
 		return err
 	})
 	if out.Finished = err == nil; err != nil {
@@ -269,7 +269,7 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader, top string) (
 	}
 	if n > available {
 		return nil, fmt.Errorf("%s has only %s free, which is not enough for the backup: free up space or use another member",
-			dir, messages.FormatSize(free))
+			dir, text.FormatSize(free))
 	}
 	then, _, err := restore.LoadUpload(ctx, a.env.FS, name, top)
 	return then, err

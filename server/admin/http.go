@@ -9,14 +9,14 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // httpCommands is the front end of the commands over HTTP.
 type httpCommands struct {
-	env     *command.Environment
+	env     *words.Environment
 	base    string // path of the list, without a slash at its end
 	log     zerolog.Logger
 	streams map[string]http.HandlerFunc // commands whose answer isn't a JSON document
@@ -37,9 +37,9 @@ func allow(w http.ResponseWriter, r *http.Request, methods ...string) bool {
 // command runs one command. As in ZooKeeper, an error is told in the answer's field "error".
 func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
-	about, _ := command.Find(name)
+	about, _ := words.Find(name)
 	caller := access.CallerOf(r.Context())
-	by := command.Operator{Address: caller.Address, IDs: caller.IDs, Role: caller.Role}
+	by := words.Operator{Address: caller.Address, IDs: caller.IDs, Role: caller.Role}
 	methods := []string{http.MethodGet, http.MethodHead}
 	if about.Post {
 		methods = []string{http.MethodPost}
@@ -64,14 +64,14 @@ func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 		w, finish = pacedResponseWithin(w, maxHistoryLag)
 		defer finish()
 	}
-	body, err := command.AnswerJSON(h.env, by, name, r.URL.Query())
+	body, err := words.AnswerJSON(h.env, by, name, r.URL.Query())
 	h.write(w, name, body, err, func() { w.WriteHeader(about.Status(h.env.Config)) })
 }
 
 // reject sends a rejection in the format of a command's response.
 func (h *httpCommands) reject(w http.ResponseWriter, r *http.Request, rejection *access.Rejection) {
 	name := r.PathValue("name")
-	body, err := command.RejectionJSON(name, rejection.Text)
+	body, err := words.RejectionJSON(name, rejection.Text)
 	h.write(w, name, body, err, func() { rejection.Header(w) })
 }
 
@@ -107,8 +107,8 @@ func (h *httpCommands) list(w http.ResponseWriter, r *http.Request) {
 	if !allow(w, r, http.MethodGet, http.MethodHead) {
 		return
 	}
-	commands := command.List()
-	slices.SortFunc(commands, func(a, b command.Info) int { return strings.Compare(a.Names[0], b.Names[0]) })
+	commands := words.List()
+	slices.SortFunc(commands, func(a, b words.Info) int { return strings.Compare(a.Names[0], b.Names[0]) })
 	escape := html.EscapeString
 	var rows strings.Builder
 	for _, c := range commands {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // keeperWord is a four-letter word of ClickHouse Keeper that ZooKeeper lacks. As in Keeper, a reply ends with a newline only if it is a
@@ -104,15 +105,15 @@ func (a *Server) runKeeperWord(m *messages.FourLetterWord, word keeperWord) stri
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), keeperWordTimeout)
 	defer cancel()
-	text, err := word.run(ctx, a)
+	s, err := word.run(ctx, a)
 	if word.operation != "" {
 		a.env.Audit.Operator(ids, ids[0].ID, word.operation, err != nil)
 	}
 	switch {
 	case err == nil:
-		return text
+		return s
 	case word.failure == "":
-		return messages.Printable(err.Error()) + "\n"
+		return text.Printable(err.Error()) + "\n"
 	}
-	return word.failure + "\n" + messages.Printable(err.Error()) + "\n"
+	return word.failure + "\n" + text.Printable(err.Error()) + "\n"
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
-	"github.com/troupekeeper/troupe/server/internal/prefer"
+	"github.com/troupekeeper/troupe/server/feature/prefer"
 )
 
 // keeperFlagNames lists the feature flags in the order of their numbers.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/join"
+	"github.com/troupekeeper/troupe/server/feature/join"
 )
 
 // Left is the response to POST /leave. It holds the removed server and the remaining members.

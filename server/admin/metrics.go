@@ -14,8 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // metricsNamespace begins the name of each metric of ours.
@@ -23,7 +23,7 @@ const metricsNamespace = feature.Namespace
 
 // newMetricsRegistry makes a registry with everything that this server measures, and with the process and the Go
 // runtime. It is the server's own: two servers in one process don't mix.
-func newMetricsRegistry(env *command.Environment) *prometheus.Registry {
+func newMetricsRegistry(env *words.Environment) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	r.MustRegister(
 		collectors.NewGoCollector(),
@@ -52,7 +52,7 @@ func metricsHandler(r *prometheus.Registry, shown prometheus.Gatherer) http.Hand
 const maxScrapes = 4
 
 // metricsCollector reads all numbers at the moment of a scrape. Actors only add to plain counters meanwhile.
-type metricsCollector struct{ env *command.Environment }
+type metricsCollector struct{ env *words.Environment }
 
 // Describe implements prometheus.Collector.
 func (c *metricsCollector) Describe(ch chan<- *prometheus.Desc) {
@@ -161,9 +161,9 @@ func (c *metricsCollector) collectEnds(ch chan<- prometheus.Metric) {
 
 // metricSources is what the values are read from: one moment for all of them.
 type metricSources struct {
-	env     *command.Environment
+	env     *words.Environment
 	metrics *engine.Metrics
-	facts   command.TreeFacts
+	facts   words.TreeFacts
 	status  cluster.Status // of a member of an ensemble
 }
 

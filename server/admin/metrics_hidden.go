@@ -8,8 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/internal/visibility"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // metricsRoute serves the registry. The labels of per-namespace metrics are the names of the root's children, so a caller that may not
@@ -18,7 +17,7 @@ func (a *Server) metricsRoute(registry *prometheus.Registry) http.Handler {
 	complete := metricsHandler(registry, registry)
 	slots := make(chan struct{}, maxScrapes) // each restricted request has its own handler, whose limit therefore has no effect
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		visible := visibility.New(a.env.View(), a.env.Auth, access.CallerOf(r.Context()))
+		visible := access.NewFilter(a.env.View(), a.env.Auth, access.CallerOf(r.Context()))
 		if visible.TopLevel() {
 			complete.ServeHTTP(w, r)
 			return
@@ -48,7 +47,7 @@ func (g withoutNamespaces) Gather() ([]*dto.MetricFamily, error) {
 	families, err := g.all.Gather()
 	hidden := 0
 	families = slices.DeleteFunc(families, func(f *dto.MetricFamily) bool {
-		if !strings.Contains(f.GetName(), visibility.NamespaceMetric) {
+		if !strings.Contains(f.GetName(), access.NamespaceMetric) {
 			return false
 		}
 		count := len(f.Metric)

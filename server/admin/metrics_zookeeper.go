@@ -10,12 +10,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
 )
 
 // zooKeeperCollector exports the mntr metrics with the names and units of ZooKeeper's Prometheus provider, so that existing dashboards
 // and alerts work. The set of metrics depends on the server's role, so Describe announces none of them.
-type zooKeeperCollector struct{ env *command.Environment }
+type zooKeeperCollector struct{ env *words.Environment }
 
 // Describe implements prometheus.Collector.
 func (c *zooKeeperCollector) Describe(chan<- *prometheus.Desc) {}
@@ -31,7 +31,7 @@ func (c *zooKeeperCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-func zooKeeperMetric(m command.Measurement) prometheus.Metric {
+func zooKeeperMetric(m words.Measurement) prometheus.Metric {
 	var labels, values []string
 	if m.Key != "" {
 		labels, values = []string{"key"}, []string{m.Key}

@@ -4,8 +4,8 @@ import (
 	"net"
 	"os"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // newAuthorizer creates an Authorizer from the configuration. With needCert, it admits only callers with a client certificate.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/server/errcode"
+	"github.com/troupekeeper/troupe/messages/errcode"
 )
 
 // onlyParameters rejects requests with an unknown query parameter. Otherwise a request with a misspelled "dry_run" parameter would

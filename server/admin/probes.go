@@ -10,10 +10,10 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/probes"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/internal/prefer"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/prefer"
+	"github.com/troupekeeper/troupe/server/feature/probes"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // probeRoutes returns the routes of the probes. Like /healthz, they are open to everyone, except for the routes that change state or

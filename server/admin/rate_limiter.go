@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -18,7 +18,7 @@ type rateLimiter struct {
 }
 
 // newRateLimit creates the rate limiter for ZooKeeper's snapshot or restore command.
-func newRateLimit(env *command.Environment, c config.Admin) *rateLimiter {
+func newRateLimit(env *words.Environment, c config.Admin) *rateLimiter {
 	return &rateLimiter{interval: c.RateInterval, now: env.Runtime.Clock.MonoUs}
 }
 

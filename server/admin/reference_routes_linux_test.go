@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 const routesFile = "testdata/routes.yaml"
@@ -86,7 +86,7 @@ func routeRow(t *testing.T, name string, r admin.ServedRoute, text routeText) []
 	add("Parameters", strings.Join(parameters, "; "))
 	if c := r.Command; c != nil {
 		add("Aliases", codeList(c.Names[1:]...))
-		add("Four-letter word", codeList(slices.DeleteFunc(command.Words(), func(w string) bool { return !slices.Contains(c.Names, w) })...))
+		add("Four-letter word", codeList(slices.DeleteFunc(words.Words(), func(w string) bool { return !slices.Contains(c.Names, w) })...))
 	}
 	return []string{codeList(name), role, meaning}
 }
@@ -94,7 +94,7 @@ func routeRow(t *testing.T, name string, r admin.ServedRoute, text routeText) []
 // checkRoutesInSource finds the routes of disabled features and other ports, and the parameters that only a handler knows.
 func checkRoutesInSource(t *testing.T, page string) {
 	patterns := append(inSource(t, `attern: +"([A-Z ]*/[^"]*)"`, ".."),
-		inSource(t, `mux\.Handle\w*\("([^"]+)"`, "..", "../../cmd/internal/troupe")...)
+		inSource(t, `mux\.Handle\w*\("([^"]+)"`, "..", "../../cmd/internal/command")...)
 	for _, pattern := range patterns {
 		if !strings.Contains(page, strings.TrimSuffix(pattern, "{$}")+"` |") {
 			t.Errorf("the route %s is missing from the reference: enable its feature in TestReference", pattern)

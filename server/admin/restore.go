@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/errcode"
-	"github.com/troupekeeper/troupe/server/restore"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature/restore"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // restoreRoute restores the backup in the request body, or the one in backup.dir that ?name specifies. ?dry_run only reports what would
@@ -126,9 +126,9 @@ func (a *Server) restore(
 	if q.DryRun {
 		return err
 	}
-	about, _ := command.Find("restore")
+	about, _ := words.Find("restore")
 	caller := access.CallerOf(r.Context())
-	command.Audit(a.env, about, command.Operator{Address: caller.Address, IDs: caller.IDs}, err != nil)
+	words.Audit(a.env, about, words.Operator{Address: caller.Address, IDs: caller.IDs}, err != nil)
 	if err != nil {
 		a.log.Warn().Err(err).Msg("the requested restore failed")
 	}
@@ -162,7 +162,7 @@ func (a *Server) restoredRoute(w http.ResponseWriter, r *http.Request) {
 // restoreCommand implements ZooKeeper's restore command. Existing scripts send it to every server in turn, but the restore runs only
 // once, for the whole ensemble.
 func (a *Server) restoreCommand() http.HandlerFunc {
-	about, _ := command.Find("restore")
+	about, _ := words.Find("restore")
 	limit := newRateLimit(a.env, a.env.Config.Admin)
 	return func(w http.ResponseWriter, r *http.Request) {
 		if about.Off(a.env.Config) {

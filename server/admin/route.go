@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/errcode"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/messages/errcode"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // ruleOf returns the rule that applies to a request.

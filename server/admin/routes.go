@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/clients"
-	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/clients"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // routes returns the admin server's own routes and those of the features, each with the role that it requires. The manual's text for
@@ -71,7 +71,7 @@ func (a *Server) commandRoutes() []feature.Route {
 // commandRule returns the rule for the command that a request names. As in ZooKeeper, anyone who can reach an open admin port may reset
 // statistics and set the trace mask.
 func commandRule(r *http.Request) access.Rule {
-	about, known := command.Find(r.PathValue("name"))
+	about, known := words.Find(r.PathValue("name"))
 	rule := access.Rule{Need: access.Viewer, Exempt: access.Everyone}
 	switch {
 	case about.Probe:

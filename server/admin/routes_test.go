@@ -13,8 +13,8 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
@@ -176,7 +176,7 @@ func TestRoles(t *testing.T) {
 		routes[i].Handler = func(http.ResponseWriter, *http.Request) { passed = true }
 		served[routes[i].Pattern] = true
 	}
-	for _, about := range command.List() {
+	for _, about := range words.List() {
 		served["/commands/"+about.Names[0]] = true
 	}
 	for pattern := range served {

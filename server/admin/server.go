@@ -14,14 +14,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/internal/jsoncall"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/probes"
+	"github.com/troupekeeper/troupe/server/feature/status"
+	"github.com/troupekeeper/troupe/server/internal/access"
+	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/stages"
-	"github.com/troupekeeper/troupe/server/status"
 )
 
 const (
@@ -33,7 +33,7 @@ const (
 
 // Server runs the HTTP ports that operators use.
 type Server struct {
-	env        *command.Environment
+	env        *words.Environment
 	log        zerolog.Logger
 	authorizer *access.Authorizer
 	prober     *probes.Prober
@@ -62,11 +62,11 @@ type httpPort struct {
 // On an ensemble member, a port that cannot be opened only causes a warning, as in ZooKeeper, because several members on one machine
 // compete for the default port. On a standalone server, failing to open an explicitly configured port is an error. Start then leaves no
 // port open and returns an error that names the configuration key and the port.
-func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
+func Start(env *words.Environment, feed *stages.Feed) (*Server, error) {
 	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env), feed: feed}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
 	a.slots, a.operators = newExpensiveSlots(), newIdleConns(maxIdleOperators)
-	jsoncall.Handle(env.Members, historyCall, env.Audit.Sessions) // lets other members query this server's audit log
+	members.HandleJSON(env.Members, historyCall, env.Audit.Sessions) // lets other members query this server's audit log
 	a.registerBackupListCall()
 	var err error
 	if a.stop, err = feature.Start(&env.Features, a, ownFeatures); err != nil {

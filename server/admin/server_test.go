@@ -20,18 +20,18 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/members"
-	"github.com/troupekeeper/troupe/server/restore"
 )
 
 // superHash is the digest of super:secret.
 const superHash = "lK75jTNcA+U9vtVEw5vB51mj/w4="
 
 // idleEnvironment returns the environment of a server that is not serving yet. It uses any free admin port.
-func idleEnvironment(t *testing.T) *command.Environment {
+func idleEnvironment(t *testing.T) *words.Environment {
 	t.Helper()
 	loops, stop := engine.NewLoops(1)
 	rt := engine.NewRuntime(engine.World{Clock: engine.RealClock(), Dispatchers: loops, Log: zerolog.Nop()})
@@ -48,7 +48,7 @@ func idleEnvironment(t *testing.T) *command.Environment {
 		t.Fatal(err)
 	}
 	nobodyLeads := func() (messages.ServerID, bool) { return 0, false }
-	return &command.Environment{
+	return &words.Environment{
 		ClientAddress: func() string { return "127.0.0.1:1" },
 		Config:        cfg, Runtime: rt, Auth: reg, View: func() *actors.View { return nil },
 		Sizes:    func() (int64, int64) { return 1000, 2000 },
@@ -182,7 +182,7 @@ func TestFollowingMetrics(t *testing.T) {
 }
 
 // values returns the metrics with the given prefix, keyed by the rest of their names.
-func values(t *testing.T, env *command.Environment, prefix string) map[string]float64 {
+func values(t *testing.T, env *words.Environment, prefix string) map[string]float64 {
 	t.Helper()
 	families, err := newMetricsRegistry(env).Gather()
 	if err != nil {

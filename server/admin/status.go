@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/internal/clientport"
+	"github.com/troupekeeper/troupe/server/internal/access"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // statusRoute responds with a status.Report on the whole ensemble, or with the status.Facts of one server: ?member=self for this
@@ -16,7 +16,7 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 	anonymous := access.CallerOf(r.Context()).Role < access.Viewer
 	switch member := r.URL.Query().Get("member"); {
 	case anonymous && member == "":
-		w.Header().Set(clientport.ReducedHeader, "true")
+		w.Header().Set(adminport.ReducedHeader, "true")
 		a.writeJSON(w, http.StatusOK, a.status.Report(r.Context()).Overview())
 	case anonymous:
 		http.Error(w, "Not authorized: the details of a member require the role "+access.Viewer.String(), http.StatusForbidden)

@@ -16,9 +16,9 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
-	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/errcode"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // portTLS holds the TLS settings of a port. The first byte from a client shows whether it uses TLS.

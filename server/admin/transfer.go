@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // An expensive request holds a slot, and often a snapshot or a tree, until its transfer ends. The work itself has no time limit, but
@@ -184,7 +184,7 @@ func (b *pacedBody) Read(p []byte) (int, error) {
 		_ = b.control.SetReadDeadline(time.Time{})
 	case errors.Is(err, os.ErrDeadlineExceeded), err != nil && time.Duration(b.lag) >= maxTransferLag:
 		err = fmt.Errorf("the upload stalled or was slower than %s per second; send it from a machine closer to the server: %w",
-			messages.FormatSize(minTransferRate), err)
+			text.FormatSize(minTransferRate), err)
 	}
 	return n, err
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/limited"
@@ -230,11 +230,11 @@ func (l *loader) gather() {
 	l.add(l.defaultEntries())
 	l.add(l.jvmEntries(scripts))
 	if l.in.path != "" {
-		if l.utf16 = messages.IsUTF16(l.in.text); l.utf16 {
+		if l.utf16 = text.IsUTF16(l.in.text); l.utf16 {
 			l.warnings = append(l.warnings, Warning{Source: l.in.path,
 				Text: "the file is encoded as UTF-16 (called Unicode by some editors), which ZooKeeper cannot read; save it as UTF-8"})
 		}
-		l.in.text = messages.DecodeText(l.in.text)
+		l.in.text = text.DecodeText(l.in.text)
 		entries, problems := parseProperties(l.in.path, l.in.text)
 		l.problems = append(l.problems, problems...)
 		l.cfg.Text = redactText(l.in.text, entries)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // fileChange is one file as it is to be. Changes are made in order, each durable before the next, and each is whole or not
@@ -63,7 +64,7 @@ func (s staticSide) turnTo(dynamic string, m messages.Membership) (string, error
 		return "", &Error{Problems: problems}
 	}
 	self, _ := m.Member(s.self)
-	lines := splitLines(string(messages.DecodeText(s.text)))
+	lines := splitLines(string(text.DecodeText(s.text)))
 	gone := make([]bool, len(lines))
 	place, ported := -1, false
 	for _, e := range entries {

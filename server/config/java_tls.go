@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config/properties"
-	"github.com/troupekeeper/troupe/server/internal/shellenv"
+	"github.com/troupekeeper/troupe/server/config/shellenv"
 )
 
 // This file applies Java's own TLS settings. They restrict every TLS port of ZooKeeper for which it has no setting of its own.
@@ -81,13 +81,13 @@ func (l *loader) readSecurityFile() {
 		return
 	}
 	path := shellenv.Resolve(loginFilePrefix.ReplaceAllString(option.value, ""))
-	text, err := l.in.readFile(path)
+	s, err := l.in.readFile(path)
 	if err != nil {
 		option.value = err.Error()
 		l.javaSecurity[securityFile] = option
 		return
 	}
-	found, _ := properties.Parse(messages.DecodeText(text))
+	found, _ := properties.Parse(text.DecodeText(s))
 	for _, e := range found {
 		origin := option.origin
 		origin.by = path

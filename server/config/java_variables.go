@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/internal/shellenv"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/config/shellenv"
 )
 
 // launcher is the program that puts a variable's options on the command line of ZooKeeper's JVM.
@@ -195,7 +195,7 @@ func (l *loader) expandOptionFile(v javaValue, word string, outermost bool) []st
 			return []string{word}
 		}
 	}
-	text, err := l.in.readFile(shellenv.Resolve(path))
+	s, err := l.in.readFile(shellenv.Resolve(path))
 	if err != nil {
 		reason := "the option file cannot be read (" + err.Error() + ")"
 		if v.shared && errors.Is(err, fs.ErrNotExist) && !securityWords.MatchString(path) {
@@ -206,10 +206,10 @@ func (l *loader) expandOptionFile(v javaValue, word string, outermost bool) []st
 		return nil
 	}
 	if !isArgFile {
-		return splitOptions(string(messages.DecodeText(text)), true)
+		return splitOptions(string(text.DecodeText(s)), true)
 	}
 	var words []string
-	for _, inner := range splitArgFile(string(messages.DecodeText(text))) {
+	for _, inner := range splitArgFile(string(text.DecodeText(s))) {
 		words = append(words, l.expandOptionFile(v, inner, false)...)
 	}
 	return words

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // minMemoryLimit is the lowest limit in bytes. A lower number is most likely a percentage or a size whose unit is missing.
@@ -25,15 +25,15 @@ func (l *Limits) ClientMemoryBytes(available int64) int64 {
 	return bytes
 }
 
-func parseMemoryLimit(text string, available int64) (int64, error) {
-	if text == "0" || strings.EqualFold(text, "off") {
+func parseMemoryLimit(s string, available int64) (int64, error) {
+	if s == "0" || strings.EqualFold(s, "off") {
 		return 0, nil
 	}
-	if number, ok := strings.CutSuffix(text, "%"); ok {
+	if number, ok := strings.CutSuffix(s, "%"); ok {
 		if percent, err := strconv.ParseFloat(strings.TrimSpace(number), 64); err == nil && percent > 0 && percent <= 100 {
 			return int64(float64(available) * percent / 100), nil
 		}
-	} else if bytes, err := messages.ParseSize(text, math.Floor); err == nil && bytes >= minMemoryLimit {
+	} else if bytes, err := text.ParseSize(s, math.Floor); err == nil && bytes >= minMemoryLimit {
 		return bytes, nil
 	}
 	return 0, errors.New("invalid limit; allowed: a size of at least 1MiB such as 8GiB, a percentage up to 100% such as 40%, or off")

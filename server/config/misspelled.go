@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // This file finds the name that an unknown one was meant to be. If that name is a protection, the server does not start: ignoring the
@@ -68,7 +68,7 @@ func nameWords(name string) []string {
 // isProductWord reports whether a word addresses a setting to this server, even if the word is misspelled or lacks its separator.
 func isProductWord(word string) bool {
 	within := func(edits int, of string) bool {
-		return strings.HasPrefix(word, of) || messages.EditDistance([]rune(word), []rune(of)) <= edits
+		return strings.HasPrefix(word, of) || text.EditDistance([]rune(word), []rune(of)) <= edits
 	}
 	return word == "zoo" || within(1, "troupe") || within(2, "zookeeper")
 }
@@ -101,7 +101,7 @@ func nearest(list []spelling, name string, onlyProtection bool) spelling {
 		if max(len(letters)-len(s.letters), len(s.letters)-len(letters)) > limit {
 			continue
 		}
-		if d := messages.EditDistance(letters, s.letters); d <= limit {
+		if d := text.EditDistance(letters, s.letters); d <= limit {
 			best = s
 			limit = d - 1
 		}

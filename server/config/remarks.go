@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/troupekeeper/troupe/server/internal/s3url"
+	"github.com/troupekeeper/troupe/persistence/bucket/s3url"
 )
 
 // remark warns about values that are allowed but do something else than their writer may believe, or that cost safety.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/troupekeeper/troupe/server/internal/shellenv"
+	"github.com/troupekeeper/troupe/server/config/shellenv"
 )
 
 // startScripts holds the variables after the files that ZooKeeper's start scripts source. No installation sources both sets of files,

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // hidden replaces a secret in output.
@@ -65,8 +65,8 @@ func shownValue(key, value string) string {
 
 // redactText returns the file's text with secrets redacted, for display by the admin server. Settings are identified by their parsed
 // keys, however those are spelled. Comments, which may also contain settings, are matched by pattern.
-func redactText(text []byte, entries []sourceEntry) string {
-	lines := splitLines(string(messages.DecodeText(text)))
+func redactText(s []byte, entries []sourceEntry) string {
+	lines := splitLines(string(text.DecodeText(s)))
 	settled := make([]bool, len(lines))
 	for _, e := range entries {
 		if !hides(e.key) {

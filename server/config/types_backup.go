@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server/internal/s3url"
+	"github.com/troupekeeper/troupe/persistence/bucket/s3url"
 )
 
 // Backup configures the scheduled backups that the leader saves.

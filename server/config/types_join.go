@@ -14,6 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -42,13 +43,13 @@ func (c *Config) JoinToken() (string, error) {
 	key, token := "join.token", c.Join.Token
 	if c.Join.TokenFile != "" {
 		key = "join.tokenFile"
-		text, err := limited.ReadFile(c.Join.TokenFile, limited.Text)
+		s, err := limited.ReadFile(c.Join.TokenFile, limited.Text)
 		if err != nil {
 			return "", c.Unusable(key, fmt.Errorf("failed to read the join token: %w", err))
 		}
-		token = messages.DecodeSecret(text)
-		if messages.IsUTF16(text) && strings.ContainsFunc(token, func(r rune) bool { return r > unicode.MaxASCII }) {
-			token = string(text) // random bytes that only start like UTF-16
+		token = text.DecodeSecret(s)
+		if text.IsUTF16(s) && strings.ContainsFunc(token, func(r rune) bool { return r > unicode.MaxASCII }) {
+			token = string(s) // random bytes that only start like UTF-16
 		}
 	} else if token == "" {
 		return "", nil

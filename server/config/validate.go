@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // applyServers reads the lines of the ensemble, from the main sources or from the dynamic file, and this server's id.
@@ -67,7 +68,7 @@ func (l *loader) applyID() {
 		return
 	}
 	path := filepath.Join(c.Data.Dir, "myid")
-	text, err := l.in.readFile(path)
+	s, err := l.in.readFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		l.firstServer()
 		return
@@ -77,7 +78,7 @@ func (l *loader) applyID() {
 		l.problems = append(l.problems, *l.idProblem)
 		return
 	}
-	first, _, _ := strings.Cut(string(messages.DecodeText(text)), "\n")
+	first, _, _ := strings.Cut(string(text.DecodeText(s)), "\n")
 	first = strings.TrimSpace(first)
 	id, err := strconv.Atoi(first)
 	switch {

@@ -21,7 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/errcode"
+	"github.com/troupekeeper/troupe/messages/errcode"
 )
 
 // ErrEarlierRelease means that a member runs a release that does not support calls, or does not support this call.

@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/errcode"
+	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/members"
 )
 

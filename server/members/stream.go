@@ -10,8 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/errcode"
-	"github.com/troupekeeper/troupe/server/internal/leadercall"
+	"github.com/troupekeeper/troupe/messages/errcode"
 )
 
 const (
@@ -85,7 +84,7 @@ func (s *stream) Ended(reason string) {
 		s.cancel(fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease))
 		return
 	}
-	s.cancel(leadercall.Transient(code.Mark(fmt.Errorf("%s: %s", s.peer, reason))))
+	s.cancel(Transient(code.Mark(fmt.Errorf("%s: %s", s.peer, reason))))
 }
 
 // connected returns the stream's voice, and reports whether its link has come up.

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // loopback runs all members on 127.0.0.1. With Options.Faults, members in the test's process reach each other through proxies.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/srvr"
+	"github.com/troupekeeper/troupe/messages/srvr"
 )
 
 // process is a member that runs as a process.

@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // AuditID is the ID of the stage that writes the audit log.
@@ -130,7 +131,7 @@ func (a *audit) line(i *custom.Item, name string, c *custom.Change, failed bool)
 	}
 	b := append(append(a.begin(), a.fields...), name...)
 	if c.Path != "" {
-		b = append(append(b, "\tznode="...), messages.Printable(c.Path)...)
+		b = append(append(b, "\tznode="...), text.Printable(c.Path)...)
 	}
 	if c.Op == messages.OpCreate {
 		b = appendAll(b, "\tznode_type=", nodeType(c))
@@ -161,7 +162,7 @@ func users(ids []messages.Identity) string {
 	var names []string
 	for _, id := range ids {
 		if name := auth.ReportedName(id); id.Scheme != messages.SchemeSuper && strings.TrimSpace(name) != "" {
-			names = append(names, messages.Printable(name))
+			names = append(names, text.Printable(name))
 		}
 	}
 	return strings.Join(names, ",")
@@ -177,7 +178,7 @@ func ip(client string) string {
 func aclText(list []messages.ACL) string {
 	entries := make([]string, len(list))
 	for k, e := range list {
-		entries[k] = messages.Printable(e.ID.Scheme + ":" + auth.ReportedName(e.ID) + ":" + e.Perms.String())
+		entries[k] = text.Printable(e.ID.Scheme + ":" + auth.ReportedName(e.ID) + ":" + e.Perms.String())
 	}
 	return strings.Join(entries, ",")
 }

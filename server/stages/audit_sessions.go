@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // AuditSessionsID is the ID of the stage that writes what goes with sessions into the audit log.
@@ -29,7 +30,7 @@ func AuditSessions() custom.Spec {
 			return custom.Filter{Ops: []messages.OpCode{messages.OpCloseSession}}
 		},
 		New: func(env *custom.Env) (custom.Stage, error) {
-			a := &auditSessions{auditLog: newAuditLog(env), user: messages.Printable(serverUser())}
+			a := &auditSessions{auditLog: newAuditLog(env), user: text.Printable(serverUser())}
 			return a, a.open()
 		},
 	}
@@ -48,7 +49,7 @@ func (a *auditSessions) Handle(batch []custom.Item) []custom.Item {
 		}
 		for _, c := range batch[i].Changes() {
 			a.end(appendAll(a.begin(), "session=", batch[i].Session().String(), "\tuser=", a.user,
-				"\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode=", messages.Printable(c.Path)), false)
+				"\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode=", text.Printable(c.Path)), false)
 		}
 	}
 	a.flush()

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // AuditTrail writes the audit log entries that do not come from client requests: actions of the server itself, and changes that
@@ -72,7 +73,7 @@ func (t *AuditTrail) Server(operation string, failed bool) {
 }
 
 func (t *AuditTrail) server(operation, result string) {
-	t.write(fmt.Sprintf("user=%s\toperation=%s\tresult=%s", messages.Printable(serverUser()), operation, result))
+	t.write(fmt.Sprintf("user=%s\toperation=%s\tresult=%s", text.Printable(serverUser()), operation, result))
 }
 
 func outcome(failed bool) string {
@@ -85,7 +86,7 @@ func outcome(failed bool) string {
 // Operator writes an audit log entry for an operation that was performed by, or denied to, a user without a client session.
 func (t *AuditTrail) Operator(ids []messages.Identity, address, operation string, failed bool) {
 	if t != nil {
-		t.write(fmt.Sprintf("user=%s\tip=%s\toperation=%s\tresult=%s", users(ids), messages.Printable(address), operation, outcome(failed)))
+		t.write(fmt.Sprintf("user=%s\tip=%s\toperation=%s\tresult=%s", users(ids), text.Printable(address), operation, outcome(failed)))
 	}
 }
 

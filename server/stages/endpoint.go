@@ -12,7 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -78,20 +78,22 @@ func loadEndpoint(id string, s custom.Settings, conns int) (*endpoint, error) {
 }
 
 func loadSigningKeys(id string, s custom.Settings) (keys [][]byte, err error) {
-	name, text := "secret", s.Text("secret")
+	name := "secret"
+	str := s.Text("secret")
 	if file := s.Text("secretFile"); file != "" {
-		if text != "" {
+		if str != "" {
 			return nil, &custom.SettingError{Key: name, Problem: "set either secret or secretFile, not both"}
 		}
 		content, err := limited.ReadFile(file, limited.Text)
 		if err != nil {
 			return nil, &custom.SettingError{Key: "secretFile", Problem: "failed to read the secret: " + err.Error()}
 		}
-		name, text = "secretFile", messages.DecodeSecret(content)
+		name = "secretFile"
+		str = text.DecodeSecret(content)
 	}
 	invalid := &custom.SettingError{Key: name, Problem: fmt.Sprintf("stage %s needs a secret that consists of whsec_ and at least %d "+
 		"random bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)", id, minSecretBytes)}
-	for _, word := range strings.Fields(text) {
+	for _, word := range strings.Fields(str) {
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(word, "whsec_"))
 		if err != nil || len(key) < minSecretBytes {
 			return nil, invalid

@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/internal/tokenbucket"
 )
@@ -131,7 +132,7 @@ func (r *rateLimit) checkLimits(i *custom.Item) error {
 		if c.Path != r.node || c.Sequential {
 			continue
 		}
-		if _, err := tokenbucket.ParseTable(string(messages.DecodeText(c.Data)), nil); err != nil {
+		if _, err := tokenbucket.ParseTable(string(text.DecodeText(c.Data)), nil); err != nil {
 			return err
 		}
 	}
@@ -301,18 +302,19 @@ func (r *rateLimit) readNode() {
 	if r.node == "" {
 		return
 	}
-	var text string
+	var s string
 	var zxid messages.Zxid
 	r.env.Read(func(t *tree.Tree) {
 		if n, ok := t.LookupString(r.node); ok {
-			text, zxid = string(messages.DecodeText(n.Data())), n.Stat().Mzxid
+			s = string(text.DecodeText(n.Data()))
+			zxid = n.Stat().Mzxid
 		}
 	})
 	if zxid == r.seen {
 		return
 	}
 	r.seen = zxid
-	limits, err := tokenbucket.ParseTable(text, r.limits)
+	limits, err := tokenbucket.ParseTable(s, r.limits)
 	if err != nil {
 		r.env.Log.Warn().Err(err).Str("path", r.node).Msg("invalid rate limits in the znode; limits that no valid line replaces are kept")
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 
-	"github.com/troupekeeper/troupe/actors/security/jaas"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/security/sasl/gssapi"
 )
@@ -25,7 +24,7 @@ type Kerberos struct {
 // kerberos creates the GSSAPI mechanism that a Krb5LoginModule describes. Options that only control when Java logs in, or whether it
 // prompts for a password, are ignored. If mayFail is true and the module has no credentials, the error is errSkipped. No other failure is
 // skipped, because a server would then accept passwords where ZooKeeper requires Kerberos.
-func kerberos(m jaas.Module, server, mayFail bool, o Options) (sasl.Mechanism, error) {
+func kerberos(m Module, server, mayFail bool, o Options) (sasl.Mechanism, error) {
 	conf, err := gssapi.ReadConf(o.Kerberos.Conf)
 	if err != nil {
 		return nil, o.errorAt(m.Line, err.Error())
@@ -49,7 +48,7 @@ func kerberos(m jaas.Module, server, mayFail bool, o Options) (sasl.Mechanism, e
 	return mechanism, err
 }
 
-func kerberosServer(m jaas.Module, mayFail bool, o gssapi.ServerOptions) (sasl.Mechanism, error) {
+func kerberosServer(m Module, mayFail bool, o gssapi.ServerOptions) (sasl.Mechanism, error) {
 	// Java's login can succeed without a keytab if the module uses the credential cache or does not contact the KDC.
 	_, setsInitiator := m.Options["isInitiator"]
 	mayFail = mayFail && !isTrue(m, "useTicketCache") && (!setsInitiator || isTrue(m, "isInitiator"))
@@ -66,7 +65,7 @@ func kerberosServer(m jaas.Module, mayFail bool, o gssapi.ServerOptions) (sasl.M
 	return server, err
 }
 
-func kerberosClient(m jaas.Module, mayFail bool, o gssapi.ClientOptions) (sasl.Mechanism, error) {
+func kerberosClient(m Module, mayFail bool, o gssapi.ClientOptions) (sasl.Mechanism, error) {
 	err := errors.New(`expected useKeyTab=true, keyTab="<path>" and principal="<user>@<REALM>", or useTicketCache=true to use tickets ` +
 		"from kinit")
 	hasKeytab := o.Keytab != ""

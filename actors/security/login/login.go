@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/actors/security/jaas"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 )
@@ -136,8 +135,8 @@ func (o *Options) errorAt(line int, text string) error {
 // sections may use properties that the start scripts of other programs define. The parser returns valid UTF-8 otherwise.
 const undefined = "\xff"
 
-func (o *Options) section(text []byte) (*jaas.Section, error) {
-	f, err := jaas.Parse(o.file(), text, func(name string) (string, bool) {
+func (o *Options) section(text []byte) (*Section, error) {
+	f, err := ParseJAAS(o.file(), text, func(name string) (string, bool) {
 		if value, ok := o.property(name); ok {
 			return value, true
 		}
@@ -161,7 +160,7 @@ func (o *Options) section(text []byte) (*jaas.Section, error) {
 	return s, nil
 }
 
-func describeSections(f *jaas.File) string {
+func describeSections(f *JAASFile) string {
 	if len(f.Sections) == 0 {
 		return "the file has no sections"
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Store is a keystore or truststore: a file with certificates and, optionally, private keys.
@@ -25,7 +25,7 @@ type Store struct {
 	Type string
 	// Password protects the file and its private keys. Empty means none.
 	Password string
-	// PasswordPath is the path of a file that contains the password. It takes precedence over Password. See messages.DecodeSecret.
+	// PasswordPath is the path of a file that contains the password. It takes precedence over Password. See text.DecodeSecret.
 	PasswordPath string
 	// KeyPath is the path of a PEM file with the private key, if the key is not in Path.
 	KeyPath string
@@ -43,11 +43,11 @@ func (s Store) password(f files) (string, error) {
 	if s.PasswordPath == "" {
 		return s.Password, nil
 	}
-	text, err := f.read(s.PasswordPath)
+	str, err := f.read(s.PasswordPath)
 	if err != nil {
 		return "", fmt.Errorf("password file: %w", err)
 	}
-	return messages.DecodeSecret(text), nil
+	return text.DecodeSecret(str), nil
 }
 
 func (s Store) read(f files) (keystore.Contents, error) {
@@ -74,7 +74,7 @@ func (s Store) read(f files) (keystore.Contents, error) {
 	}
 	c, err := keystore.Parse(file, password)
 	// A password from a variable is decoded only now, because the file may have been created with the same variable.
-	if decoded := messages.DecodeSecret(password); decoded != password && (err != nil || c.Skipped != nil) {
+	if decoded := text.DecodeSecret(password); decoded != password && (err != nil || c.Skipped != nil) {
 		if second, failed := keystore.Parse(file, decoded); failed == nil && (err != nil || second.Skipped == nil) {
 			c, err = second, nil
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 const (
@@ -206,7 +206,7 @@ func (a *analysis) suspectGenerator() {
 func (a *analysis) suspectWindow() {
 	evidence := "Requests that were due waited for a free slot."
 	if !a.OpenLoop.Workload {
-		evidence += fmt.Sprintf(" -w %d allows only %s.", a.Window, messages.Plural(a.Window*a.Sessions, "outstanding request"))
+		evidence += fmt.Sprintf(" -w %d allows only %s.", a.Window, text.Plural(a.Window*a.Sessions, "outstanding request"))
 	}
 	a.add(rankSetting, load.LimitWindow, "its window", evidence, sentence(a.OpenLoop.Remedy(load.LimitWindow)))
 }

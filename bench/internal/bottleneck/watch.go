@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 const (

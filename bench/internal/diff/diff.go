@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Diff is the difference between the runs A and B. It is the output of --json.
@@ -91,8 +91,9 @@ func Of(a, b *Run) *Diff {
 }
 
 func sideOf(r *Run) Side {
-	s := Side{File: messages.Printable(r.name), About: printable(slices.Concat(r.about, r.machines)), errors: r.errors}
-	s.Failures, s.Commit = printable(r.failures), messages.Printable(strings.Join(r.commits, ", "))
+	s := Side{File: text.Printable(r.name), About: printable(slices.Concat(r.about, r.machines)), errors: r.errors}
+	s.Failures = printable(r.failures)
+	s.Commit = text.Printable(strings.Join(r.commits, ", "))
 	s.Conclude(nil, r.interrupted)
 	return s
 }
@@ -100,14 +101,14 @@ func sideOf(r *Run) Side {
 func printable(lines []string) []string {
 	out := make([]string, len(lines))
 	for i, line := range lines {
-		out[i] = messages.Printable(line)
+		out[i] = text.Printable(line)
 	}
 	return out
 }
 
 func changeOf(title string, a, b *metric) Change {
 	c := Change{
-		Group: messages.Printable(title), Metric: messages.Printable(a.name), Unit: messages.Printable(a.unit), Better: a.better,
+		Group: text.Printable(title), Metric: text.Printable(a.name), Unit: text.Printable(a.unit), Better: a.better,
 		A: a.summary(), B: b.summary(), secondary: a.secondary,
 	}
 	if percent := 100 * (c.B.Value - c.A.Value) / math.Abs(c.A.Value); !notFinite(percent) {
@@ -122,12 +123,12 @@ func changeOf(title string, a, b *metric) Change {
 }
 
 func addMissing(list []Missing, m *metric) []Missing {
-	group := messages.Printable(m.title())
+	group := text.Printable(m.title())
 	i := slices.IndexFunc(list, func(other Missing) bool { return other.Group == group })
 	if i < 0 {
 		i, list = len(list), append(list, Missing{Group: group})
 	}
-	list[i].Metrics = append(list[i].Metrics, messages.Printable(m.name))
+	list[i].Metrics = append(list[i].Metrics, text.Printable(m.name))
 	list[i].required = list[i].required || !m.optional
 	return list
 }

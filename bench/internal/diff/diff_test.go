@@ -14,8 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/grow"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/usage"
 )
 
 // result returns a run with one interval of a second per rate.
@@ -127,7 +127,7 @@ func TestResultsWithAnotherLoadAreNotRepetitions(t *testing.T) {
 }
 
 func comparison(subject string, cpus int, rates ...int64) *compare.Comparison {
-	c := &compare.Comparison{Subjects: []string{subject}, Machine: usage.MachineInfo{Processors: cpus}}
+	c := &compare.Comparison{Subjects: []string{subject}, Machine: machine.MachineInfo{Processors: cpus}}
 	for i, rate := range rates {
 		r := result(rate-1, rate+1)
 		c.Samples = append(c.Samples, compare.Sample{Measure: "get w32 c8", Subject: subject, Round: i + 1, Value: r.PerSecond, Result: r})

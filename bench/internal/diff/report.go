@@ -9,11 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
-	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // The size of the picture is limited, because it is drawn in memory. The tables are always complete.
@@ -61,7 +60,7 @@ func (d *Diff) Page() *page.Page {
 	for i, group := range d.groups() {
 		s := page.Section{Title: group[0].Group, Tables: []page.Table{{Head: heading, Rows: rowsOf(group)}}}
 		if i < maxCharts {
-			s.Drawings = []chart.Drawing{d.barsOf(group[:min(len(group), maxChartRows)])}
+			s.Drawings = []page.Drawing{d.barsOf(group[:min(len(group), maxChartRows)])}
 		}
 		p.Sections = append(p.Sections, s)
 	}
@@ -238,8 +237,8 @@ func (d *Diff) warnings() []string {
 	return lines
 }
 
-func (d *Diff) barsOf(changes []Change) *chart.Bars {
-	b := &chart.Bars{
+func (d *Diff) barsOf(changes []Change) *page.Bars {
+	b := &page.Bars{
 		Title: changes[0].Group, Note: "lines show the spread; each row has its own scale",
 		Names: []string{"A: " + d.A.File, "B: " + d.B.File}, Inks: []int{0, 1},
 	}
@@ -250,7 +249,7 @@ func (d *Diff) barsOf(changes []Change) *chart.Bars {
 		b.Note += "; see the warnings in the report"
 	}
 	for _, c := range changes {
-		row := chart.BarRow{
+		row := page.BarRow{
 			Label: c.Metric, Unit: c.Unit, Values: []float64{c.A.Value, c.B.Value},
 			Texts: []string{figure.Value(c.A.Value), fmt.Sprintf("%s (%s, %s)", figure.Value(c.B.Value), c.percent(), c.Verdict)},
 		}

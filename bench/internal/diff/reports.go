@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/grow"
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 )
 
 // addComparison adds the rows of all tables of troupe bench compare, except for the CPU usage of other programs.
@@ -203,7 +203,7 @@ func (r *Run) addSearch(s *findrate.Report) {
 		if i == 0 {                         // All steps have the same load.
 			r.addLoad(group, &unpaced)
 		}
-		if step.Result.ForeignCores > bystander.MaxCores {
+		if step.Result.ForeignCores > machine.MaxCores {
 			r.warn("the %s was disturbed by other programs; repeat the run", group)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
-	"github.com/troupekeeper/troupe/bench/internal/saved"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/page"
 )
 
 const (
@@ -40,10 +40,10 @@ func (r *Run) addResults(results []*load.Result) {
 		r.addOrigin(result)
 		r.warnOfErrors(group, result)
 		r.addOutcome(result.Outcome)
-		result.Workload = saved.Workload(result)
+		result.Workload = page.Workload(result)
 		_ = result.Judge() // Earlier releases record no verdict. The failures are also in the outcome.
 		r.addOutcome(result.Outcome)
-		if !result.Disturbed && result.ForeignCores > bystander.MaxCores { // Earlier releases do not record warnings.
+		if !result.Disturbed && result.ForeignCores > machine.MaxCores { // Earlier releases do not record warnings.
 			r.warn("%s was disturbed: other programs used %.2f CPU cores; repeat the run", group, result.ForeignCores)
 		}
 		for _, text := range result.Warnings {
@@ -74,7 +74,8 @@ func (r *Run) addOrigin(result *load.Result) {
 }
 
 func (r *Run) addLoad(scope string, result *load.Result) {
-	r.defined, r.undefined = r.defined || result.Definition != "", r.undefined || !saved.HasDefinition(result)
+	r.defined = r.defined || result.Definition != ""
+	r.undefined = r.undefined || !page.HasDefinition(result)
 	for _, s := range loadOf(scope, result) {
 		r.settings = appendNew(r.settings, s)
 	}
@@ -98,7 +99,7 @@ func loadOf(scope string, r *load.Result) []setting {
 	if r.Scenario != "replay" && r.Workload == "" || r.Definition == "" { // Their titles are a file name and a description.
 		settings = slices.Insert(settings, 0, setting{scope, "operations", strconv.Quote(r.Title)})
 	}
-	if saved.HasDefinition(r) {
+	if page.HasDefinition(r) {
 		settings = append(settings, setting{scope, "definition", strconv.Quote(r.Definition)})
 	}
 	return settings
@@ -158,7 +159,7 @@ func rateIntervals(r *load.Result, overall float64) []float64 {
 		return nil
 	}
 	var rates []float64
-	for _, step := range saved.FullIntervals(r) {
+	for _, step := range page.FullIntervals(r) {
 		if step.Seconds > 0 {
 			rates = append(rates, float64(step.Answers)/step.Seconds*(overall/r.PerSecond))
 		}
@@ -192,11 +193,11 @@ func (p percentile) intervals(r *load.Result, overall float64) []float64 {
 	if p.ofInterval == nil || slices.ContainsFunc(r.Latency, func(l figure.Latency) bool { return p.of(l) > overall }) {
 		return nil
 	}
-	if len(r.Latency) > 1 && saved.Workload(r) != "" { // The series of a workload's phase mixes all request types.
+	if len(r.Latency) > 1 && page.Workload(r) != "" { // The series of a workload's phase mixes all request types.
 		return nil
 	}
 	var values []float64
-	for _, step := range saved.FullIntervals(r) {
+	for _, step := range page.FullIntervals(r) {
 		if v := p.ofInterval(step); v > 0 {
 			values = append(values, v)
 		}

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/usage"
 )
 
 // The directions in which a metric improves. An empty direction means that neither is better.
@@ -128,7 +128,7 @@ func (r *Run) set(scope, name string, value any) {
 	r.settings = appendNew(r.settings, setting{scope, name, fmt.Sprint(value)})
 }
 
-func (r *Run) addMachine(m usage.MachineInfo) {
+func (r *Run) addMachine(m machine.MachineInfo) {
 	if m.Processors > 0 {
 		r.machines = appendNew(r.machines,
 			fmt.Sprintf("%d CPUs (%s), %d MiB, %s/%s %s", m.Processors, m.Model, m.MemoryMiB, m.OS, m.Arch, m.Kernel))

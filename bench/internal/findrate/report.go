@@ -9,11 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/page"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Heading returns the column names for [Step.Row].
@@ -77,21 +76,22 @@ func (r *Report) Page() *page.Page {
 	if len(r.Steps) > 0 {
 		first := r.Steps[0].Result
 		p.Lead = append(p.Lead, fmt.Sprintf("%s: %s to %s, steps of %.1f s from %s",
-			first.Scenario, messages.Plural(first.Sessions, "connection"), strings.Join(first.Servers, ", "), first.Seconds, first.Began))
+			first.Scenario, text.Plural(first.Sessions, "connection"), strings.Join(first.Servers, ", "), first.Seconds, first.Began))
 	}
-	p.Sections = []page.Section{{Title: "Chart", Drawings: []chart.Drawing{r.chart()}}, {Title: "Steps", Tables: []page.Table{table}}}
+	p.Sections = []page.Section{{Title: "Chart", Drawings: []page.Drawing{r.chart()}}, {Title: "Steps", Tables: []page.Table{table}}}
 	return p
 }
 
 // chart draws the latency at each rate. Of several steps at one rate, it shows the last, which decided.
-func (r *Report) chart() chart.Drawing {
+func (r *Report) chart() page.Drawing {
 	latencies := make(map[float64]float64)
 	for _, s := range r.Steps {
 		if s.LatencyUS > 0 {
 			latencies[s.Rate] = s.LatencyUS
 		}
 	}
-	measured, goal := chart.Series{Name: r.goal.percentile()}, chart.Series{Name: "goal", Dashed: true, Ink: 1}
+	measured := page.Series{Name: r.goal.percentile()}
+	goal := page.Series{Name: "goal", Dashed: true, Ink: 1}
 	for _, rate := range slices.Sorted(maps.Keys(latencies)) {
 		measured.X, measured.Y = append(measured.X, rate), append(measured.Y, latencies[rate])
 		goal.X, goal.Y = append(goal.X, rate), append(goal.Y, r.GoalUS)
@@ -100,9 +100,9 @@ func (r *Report) chart() chart.Drawing {
 	if r.Rate > 0 {
 		note = fmt.Sprintf("highest rate with %s: %s per second", r.Goal, figure.Value(r.Rate))
 	}
-	return &chart.Lines{
-		Title: "Latency over rate", Note: note, Series: []chart.Series{measured, goal},
-		X: chart.Axis{Label: "scheduled operations per second", Scale: chart.Log},
-		Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration},
+	return &page.Lines{
+		Title: "Latency over rate", Note: note, Series: []page.Series{measured, goal},
+		X: page.Axis{Label: "scheduled operations per second", Scale: page.Log},
+		Y: page.Axis{Label: "latency", Scale: page.Log, Format: page.Duration},
 	}
 }

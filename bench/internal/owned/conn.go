@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/client"
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -78,7 +77,7 @@ func (q request) check(r reply, tolerated ...int32) error {
 
 func (q request) failed(err error) error {
 	const defaultMaxBuffer, smallMaxBuffer = 0xfffff, 1024
-	if len(q.record) > defaultMaxBuffer || len(q.record) > smallMaxBuffer && connlimit.Closed(err) {
+	if len(q.record) > defaultMaxBuffer || (len(q.record) > smallMaxBuffer && wire.ClosedByConnLimit(err)) {
 		err = fmt.Errorf("%w; the request has %d bytes, which may be too large for the server's jute.maxbuffer", err, len(q.record))
 	}
 	return fmt.Errorf("%s %s: %w", q.op, q.path, err)
@@ -146,7 +145,7 @@ func (c *Conn) connect(ctx context.Context) error {
 				return nil
 			case c.Reached && errors.Is(err, syscall.ECONNREFUSED):
 				maxWait = max(maxWait, restartTime)
-			case c.Reached, len(c.Servers) > 1 && connlimit.Closed(err):
+			case c.Reached, len(c.Servers) > 1 && wire.ClosedByConnLimit(err):
 				maxWait = electionTime
 			}
 			failed = errors.Join(failed, err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -22,7 +21,7 @@ func (c *Conn) read(ctx context.Context, gets []request) ([]reply, error) {
 			batch = append(batch, combine(messages.OpMultiRead, chunk))
 		}
 		combined, err := c.exchange(ctx, batch...)
-		if err != nil && !connlimit.Closed(err) {
+		if err != nil && !wire.ClosedByConnLimit(err) {
 			return nil, err
 		}
 		var replies []reply

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -31,7 +30,7 @@ func isSequential(mode int32) bool {
 func isCreate(code messages.OpCode) bool { return code.Base() == messages.OpCreate }
 
 // plan aligns the model with the recorded result of an operation, applies the operation, and returns its action.
-func (p *planner) plan(d *draft, op *recording.Op) action {
+func (p *planner) plan(d *draft, op *Op) action {
 	a := action{code: op.OpCode(), op: op, version: op.Version, count: -1}
 	if isCreate(a.code) {
 		p.create(d, &a)
@@ -69,7 +68,7 @@ func (p *planner) plan(d *draft, op *recording.Op) action {
 	return a
 }
 
-func (p *planner) planParts(d *draft, multi *recording.Op) []action {
+func (p *planner) planParts(d *draft, multi *Op) []action {
 	parts := make([]action, len(multi.Ops))
 	for i := range parts {
 		p.tentative = len(d.undo) > 0
@@ -232,7 +231,7 @@ func (p *planner) read(d *draft, a *action) {
 }
 
 // obstacle returns the reason why an operation cannot be replayed with a comparable result, or "".
-func (p *planner) obstacle(op *recording.Op) string {
+func (p *planner) obstacle(op *Op) string {
 	code := op.OpCode()
 	switch op.Code {
 	case messages.ErrOK, messages.ErrNoNode, messages.ErrNodeExists, messages.ErrBadVersion, messages.ErrNotEmpty,
@@ -253,7 +252,7 @@ func (p *planner) obstacle(op *recording.Op) string {
 				return "the operation " + part.Name + " in a multiRead is not replayed" // only Keeper accepts it there
 			}
 		}
-		valid = op.Code == messages.ErrOK || slices.ContainsFunc(op.Ops, func(part recording.Op) bool { return part.Code == op.Code })
+		valid = op.Code == messages.ErrOK || slices.ContainsFunc(op.Ops, func(part Op) bool { return part.Code == op.Code })
 	case messages.OpCreate:
 		return p.createObstacle(op)
 	case messages.OpSetWatches:
@@ -284,7 +283,7 @@ func invalidName(name string) bool {
 	return name == "" || strings.Contains(name, "/") || !messages.ValidPath("/"+name)
 }
 
-func (p *planner) createObstacle(op *recording.Op) string {
+func (p *planner) createObstacle(op *Op) string {
 	name, sequential := op.Path, isSequential(op.Mode)
 	if sequential {
 		name += "0"

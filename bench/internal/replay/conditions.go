@@ -7,10 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/usage"
+	"github.com/troupekeeper/troupe/bench/wire"
 )
 
 // connectionCounts counts the open connections to each server, so that a refused connection can be numbered.
@@ -32,15 +31,15 @@ func (c *connectionCounts) connect(server string, dial func() error) error {
 	if err == nil {
 		return nil
 	}
-	if connlimit.Closed(err) {
+	if wire.ClosedByConnLimit(err) {
 		c.handshakes.Lock()
 		defer c.handshakes.Unlock()
 		if accepted := c.add(server, 0); accepted > 0 {
-			return connlimit.Explain(err, server, accepted, 0)
+			return wire.ExplainConnLimit(err, server, accepted, 0)
 		}
 	}
 	return fmt.Errorf("open a session for the replay: %w; all sessions come from one address, so if the server limits them, %s",
-		err, connlimit.Remedy)
+		err, wire.ConnLimitRemedy)
 }
 
 // add changes a server's count and returns its highest value so far.
@@ -57,8 +56,8 @@ func (c *connectionCounts) add(server string, n int) int {
 
 // addConditions records whether other work disturbed the replay. others is the result of a bystander.Meter, which is used if the
 // usage of the servers is unknown.
-func addConditions(r *load.Result, before, after usage.Snapshot, others time.Duration) {
-	c := bystander.Conditions{Elapsed: after.At.Sub(before.At)}
+func addConditions(r *load.Result, before, after machine.Snapshot, others time.Duration) {
+	c := machine.Conditions{Elapsed: after.At.Sub(before.At)}
 	if !before.MachineOK || !after.MachineOK || c.Elapsed <= 0 {
 		return
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -32,9 +31,9 @@ func TestEveryOperationIsRecordedAndReplayed(t *testing.T) {
 		case slices.Contains(pathless, code.Base()), slices.Contains(nameOnly, code):
 			record, wantPath = make([]byte, 128), ""
 		}
-		op := recording.DecodeRequest(code, record)
+		op := DecodeRequest(code, record)
 		if op.OpCode() != code || op.Path != wantPath {
-			t.Errorf("%v is recorded as %v with the path %q, want %q; see bench/internal/recording/decode.go", code, op.OpCode(), op.Path, wantPath)
+			t.Errorf("%v is recorded as %v with the path %q, want %q; see bench/internal/replay/decode.go", code, op.OpCode(), op.Path, wantPath)
 		}
 		reason := new(planner).obstacle(&op)
 		if skipped := code.IsKeeper() || slices.Contains(nameOnly, code); skipped != strings.HasSuffix(reason, "is not replayed") {

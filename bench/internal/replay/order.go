@@ -7,7 +7,6 @@ import (
 	"container/heap"
 	"io"
 
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -31,7 +30,7 @@ type held struct {
 	position
 	line, arrived int64
 	weight        int
-	entry         *recording.Entry
+	entry         *Entry
 }
 
 type heldHeap []*held
@@ -50,7 +49,7 @@ func (h *heldHeap) Pop() any {
 }
 
 // readSorted visits the entries in the order of execution, which the zxids of the replies reveal. Each session keeps its own order.
-func readSorted(r io.Reader, visit func(*recording.Entry) error) error {
+func readSorted(r io.Reader, visit func(*Entry) error) error {
 	var (
 		window            heldHeap
 		weight            int
@@ -62,7 +61,7 @@ func readSorted(r io.Reader, visit func(*recording.Entry) error) error {
 		weight -= h.weight
 		return visit(h.entry)
 	}
-	err := recording.Read(r, func(e *recording.Entry) error {
+	err := Read(r, func(e *Entry) error {
 		line, now, newest = line+1, max(now, e.At, e.Answered), max(newest, e.Zxid)
 		at := position{newest, 1}
 		if e.Zxid > 0 {
@@ -75,9 +74,9 @@ func readSorted(r io.Reader, visit func(*recording.Entry) error) error {
 			at = previous
 		}
 		switch e.Type {
-		case recording.Request:
+		case Request:
 			sessions[e.Session] = at
-		case recording.Disconnect:
+		case Disconnect:
 			delete(sessions, e.Session)
 		}
 		h := &held{position: at, line: line, arrived: now, weight: e.Weight(), entry: e}

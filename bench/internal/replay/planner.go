@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -78,37 +77,37 @@ func newPlanner(s *survey, copies int, submit func(*step)) *planner {
 func (p *planner) seed() {
 	for _, path := range slices.Sorted(maps.Keys(p.survey.initial)) {
 		size := p.survey.initial[path]
-		p.observe(p.present(path, size), &recording.Stat{Size: size, Version: unknownVersion})
+		p.observe(p.present(path, size), &Stat{Size: size, Version: unknownVersion})
 	}
 	p.summary.InitialNodes, p.summary.Adjustments = p.root.descendants(), 0
 }
 
-func (p *planner) visit(e *recording.Entry) {
+func (p *planner) visit(e *Entry) {
 	switch e.Type {
-	case recording.Gap:
+	case Gap:
 		p.summary.Dropped += e.Count
-	case recording.End:
+	case End:
 		p.summary.Truncated = false
-	case recording.Connect:
+	case Connect:
 		p.advance(e.At)
 		s := p.session(e)
 		s.connections++
 		if s.last == nil {
 			d := p.draft(s)
-			d.action = action{code: messages.OpCreateSession, op: &recording.Op{}}
+			d.action = action{code: messages.OpCreateSession, op: &Op{}}
 			p.emit(d)
 		}
-	case recording.Disconnect:
+	case Disconnect:
 		if s := p.sessions[e.Session]; s != nil {
 			s.connections, s.disconnectedAt = s.connections-1, e.At
 		}
-	case recording.Expired:
+	case Expired:
 		// The server gives the same reply to a wrong password, so a session that has a connection stays open.
 		if s := p.sessions[e.Session]; s != nil && p.mayExpire(s) {
 			p.advance(e.At)
 			p.expire(s)
 		}
-	case recording.Request:
+	case Request:
 		p.advance(e.At)
 		p.request(e)
 	}
@@ -139,7 +138,7 @@ func (p *planner) expire(s *session) {
 	}
 }
 
-func (p *planner) session(e *recording.Entry) *session {
+func (p *planner) session(e *Entry) *session {
 	s := p.sessions[e.Session]
 	if s == nil {
 		if e.Resumed && p.submit == nil {
@@ -155,7 +154,7 @@ func (p *planner) session(e *recording.Entry) *session {
 	return s
 }
 
-func (p *planner) request(e *recording.Entry) {
+func (p *planner) request(e *Entry) {
 	reason := p.obstacle(&e.Op)
 	if e.Answered == 0 {
 		reason = "no reply was recorded"
@@ -178,14 +177,14 @@ func (p *planner) request(e *recording.Entry) {
 }
 
 // close ends a session. e is nil if the client did not request that.
-func (p *planner) close(s *session, e *recording.Entry) {
+func (p *planner) close(s *session, e *Entry) {
 	p.checkEvents(s)
 	delete(p.sessions, s.label)
 	for key := range s.watched {
 		p.watches.set(s, key, 0)
 	}
 	d := p.draft(s)
-	d.action = action{code: messages.OpCloseSession, op: &recording.Op{Name: messages.OpCloseSession.String()}, count: -1}
+	d.action = action{code: messages.OpCloseSession, op: &Op{Name: messages.OpCloseSession.String()}, count: -1}
 	d.after = append(d.after, s.last, s.lastRemoval)
 	for n := range s.ephemerals {
 		d.remove(n)
@@ -208,13 +207,13 @@ func (p *planner) finish() {
 func (p *planner) checkEvents(s *session) {
 	if len(s.events) > 0 {
 		d := p.draft(s)
-		d.action = p.plan(d, &recording.Op{Name: messages.OpSync.String(), Path: messages.RootPath})
+		d.action = p.plan(d, &Op{Name: messages.OpSync.String(), Path: messages.RootPath})
 		p.emit(d)
 	}
 }
 
 // adjust emits a write that is not in the recording.
-func (p *planner) adjust(op *recording.Op) {
+func (p *planner) adjust(op *Op) {
 	p.summary.Adjustments++
 	d := p.draft(p.own)
 	d.action = p.plan(d, op)
@@ -234,7 +233,7 @@ func (p *planner) draft(s *session) *draft {
 }
 
 // emitRecorded emits a recorded request. It waits for the session's replies that the client had when it sent the request.
-func (p *planner) emitRecorded(d *draft, e *recording.Entry) {
+func (p *planner) emitRecorded(d *draft, e *Entry) {
 	s := d.owner
 	var previous *mark
 	for len(s.unanswered) > 0 && s.unanswered[0].at <= e.At {

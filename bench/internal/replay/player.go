@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -294,7 +295,7 @@ func (c *connection) awaitReply(r call) error {
 	}
 	err := fmt.Errorf("no reply to %s %s from %s: %w", op.Name, op.Path, c.server, r.call.Err)
 	if size := max(r.bytes, dataBytes(&r.step.action)); size >= largeRequestBytes {
-		err = fmt.Errorf("%w; its %s may be too large for the server's jute.maxbuffer", err, messages.FormatSize(int64(size)))
+		err = fmt.Errorf("%w; its %s may be too large for the server's jute.maxbuffer", err, text.FormatSize(int64(size)))
 	}
 	return err
 }

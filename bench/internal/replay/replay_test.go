@@ -17,12 +17,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/record"
-	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 func must[T any](value T, err error) T {
@@ -35,7 +34,8 @@ func must[T any](value T, err error) T {
 // recordWith returns the recording of the clients that work connects to the proxy.
 func recordWith(t *testing.T, upstream string, work func(proxy string)) string {
 	var file bytes.Buffer
-	proxy, listener := must(record.New([]string{upstream}, &file)), must(net.Listen("tcp", "127.0.0.1:0"))
+	proxy := must(NewProxy([]string{upstream}, &file))
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
 	ctx, cancel := context.WithCancel(t.Context())
 	var served sync.WaitGroup
 	served.Go(func() { proxy.Serve(ctx, listener) })

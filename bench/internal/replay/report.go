@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 const (
@@ -71,7 +72,7 @@ func (d Difference) String() string {
 	if d.Session == "" {
 		origin = "added by the replay"
 	}
-	return messages.Printable(fmt.Sprintf("%s: expected %s, got %s (%s, copy %d)",
+	return text.Printable(fmt.Sprintf("%s: expected %s, got %s (%s, copy %d)",
 		strings.TrimSpace(d.Op+" "+d.Path), d.Expected, d.Actual, origin, d.Copy))
 }
 
@@ -80,18 +81,18 @@ func (r *Report) Text() string {
 	var b strings.Builder
 	line := func(show bool, format string, args ...any) {
 		if show {
-			b.WriteString("replay: " + messages.Printable(fmt.Sprintf(format, args...)) + "\n")
+			b.WriteString("replay: " + text.Printable(fmt.Sprintf(format, args...)) + "\n")
 		}
 	}
 	s := &r.Replay
-	line(true, "the recording has %s in %.1f s; nodes that existed before it: %d", messages.Plural(s.Requests, "request"), s.Seconds,
+	line(true, "the recording has %s in %.1f s; nodes that existed before it: %d", text.Plural(s.Requests, "request"), s.Seconds,
 		s.InitialNodes)
 	line(s.Adjustments > 0, "writes added for changes that the proxy did not see (other clients, containers, TTLs): %d", s.Adjustments)
 	line(s.Expired > 0, "sessions that expired in the recording and were closed instead: %d", s.Expired)
 	for _, reason := range slices.Sorted(maps.Keys(s.Skipped)) {
 		line(true, "skipped %d: %s", s.Skipped[reason], reason)
 	}
-	line(true, "checked %s and %s; differences: %d", messages.Plural(r.checked, "reply"), messages.Plural(s.Events, "watch event"), r.Wrong)
+	line(true, "checked %s and %s; differences: %d", text.Plural(r.checked, "reply"), text.Plural(s.Events, "watch event"), r.Wrong)
 	return b.String()
 }
 
@@ -99,12 +100,12 @@ func (r *Report) Text() string {
 func (r *Report) failures() (err error) {
 	fail := func(applies bool, format string, args ...any) {
 		if applies {
-			err = errors.Join(err, errors.New(messages.Printable(fmt.Sprintf(format, args...))))
+			err = errors.Join(err, errors.New(text.Printable(fmt.Sprintf(format, args...))))
 		}
 	}
 	fail(r.Wrong > 0, "%d results differ from the recording; later differences may follow from the first", r.Wrong)
 	refused, codes := itemize(r.Replay.Refusals)
-	fail(refused > 0, "the server refused %s: %s", messages.Plural(refused, "request"), codes)
+	fail(refused > 0, "the server refused %s: %s", text.Plural(refused, "request"), codes)
 	skipped, reasons := itemize(r.Replay.Skipped)
 	fail(2*skipped > r.Replay.Requests, "most requests were skipped (%d of %d): %s", skipped, r.Replay.Requests, reasons)
 	fail(r.Replay.Dropped > r.Replay.Requests, "the recorder dropped most entries (%d, with %d requests left)", r.Replay.Dropped,
@@ -120,7 +121,7 @@ func itemize(counts map[string]int64) (sum int64, list string) {
 	})
 	for i, name := range names {
 		sum += counts[name]
-		names[i] = fmt.Sprintf("%s %s", messages.Plural(counts[name], "time"), name)
+		names[i] = fmt.Sprintf("%s %s", text.Plural(counts[name], "time"), name)
 	}
 	return sum, strings.Join(names, "; ")
 }
@@ -129,13 +130,13 @@ func itemize(counts map[string]int64) (sum int64, list string) {
 func (t *tally) addWarnings(r *Report) {
 	warn := func(applies bool, format string, args ...any) {
 		if applies {
-			r.Warnings = append(r.Warnings, messages.Printable(fmt.Sprintf(format, args...)))
+			r.Warnings = append(r.Warnings, text.Printable(fmt.Sprintf(format, args...)))
 		}
 	}
 	s := &r.Replay
 	skipped, _ := itemize(s.Skipped)
 	warn(skipped > 0, "%d of %d recorded requests cannot be replayed and were skipped", skipped, s.Requests)
-	warn(s.Dropped > 0, "the recording lacks %s, because the recorder could not write fast enough", messages.Plural(s.Dropped, "entry"))
+	warn(s.Dropped > 0, "the recording lacks %s, because the recorder could not write fast enough", text.Plural(s.Dropped, "entry"))
 	warn(s.Truncated, "the recording is truncated and has no end mark: it was cut, or the recorder was killed, failed or is still running")
 	warn(s.LagSeconds >= 1, "requests were sent up to %.1f s late; the server or this machine did not keep up with --speed", s.LagSeconds)
 	warn(s.WaitSeconds >= 1, "the longest wait for the server was %.1f s, for %s", s.WaitSeconds, t.waitedFor)
@@ -218,7 +219,7 @@ func (t *tally) lose(n int64, cause error) {
 	defer t.mu.Unlock()
 	t.advance(time.Since(t.began))
 	t.lost, t.failed = t.lost+n, t.failed+n
-	countReason(t.losses, messages.Printable(cause.Error()), n)
+	countReason(t.losses, text.Printable(cause.Error()), n)
 }
 
 // countReason adds n to the count of a reason. The reasons after the first maxKinds share one count.

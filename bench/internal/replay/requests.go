@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/internal/owned"
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -119,8 +118,8 @@ func (a *action) hasWrongData(reply []byte) bool {
 }
 
 // blank returns an operation into which the reply can be decoded.
-func (a *action) blank() recording.Op {
-	op := recording.Op{Name: a.wireCode().String()}
+func (a *action) blank() Op {
+	op := Op{Name: a.wireCode().String()}
 	for i := range a.parts {
 		op.Ops = append(op.Ops, a.parts[i].blank())
 	}
@@ -128,7 +127,7 @@ func (a *action) blank() recording.Op {
 }
 
 // refusal returns the error code of a reply, or of one of its operations, that the recording does not have.
-func (a *action) refusal(got *recording.Op) messages.ErrCode {
+func (a *action) refusal(got *Op) messages.ErrCode {
 	if got.Code != a.op.Code {
 		return got.Code
 	}
@@ -148,7 +147,7 @@ func codeText(code messages.ErrCode) string {
 }
 
 // compare stores the names of sequential nodes, and returns how a result differs from the expected one. Empty texts mean no difference.
-func (c *player) compare(a *action, got *recording.Op) (expected, actual string) {
+func (c *player) compare(a *action, got *Op) (expected, actual string) {
 	for i := range a.parts {
 		if e, g := c.compare(&a.parts[i], &got.Ops[i]); e != "" && expected == "" {
 			expected, actual = fmt.Sprintf("%s for operation %d (%s %s)", e, i+1, a.parts[i].op.Name, a.parts[i].op.Path), g

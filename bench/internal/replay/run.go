@@ -22,14 +22,12 @@ import (
 
 	benchclient "github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/figure"
-	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/internal/owned"
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 const (
@@ -101,21 +99,21 @@ func (r *run) scan(in io.Reader) error {
 	s, p := &r.survey, newPlanner(&r.survey, 0, nil)
 	digest := sha256.New()
 	open := 0
-	err := readSorted(io.TeeReader(in, digest), func(e *recording.Entry) error {
-		if e.Type == recording.Request || e.Type == recording.Connect {
+	err := readSorted(io.TeeReader(in, digest), func(e *Entry) error {
+		if e.Type == Request || e.Type == Connect {
 			if s.first == 0 || e.At < s.first {
 				s.first = e.At
 			}
 			s.last = max(s.last, e.At)
 		}
 		switch e.Type {
-		case recording.Connect:
+		case Connect:
 			open++
 			s.connections = max(s.connections, open)
-		case recording.Disconnect:
+		case Disconnect:
 			open--
 		}
-		if e.Type == recording.Request {
+		if e.Type == Request {
 			s.requests++
 			r.cfg.Progress.Show("reading the recording: %d requests", s.requests)
 		}
@@ -213,8 +211,8 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	r.workers.Go(r.showProgress)
 	r.planner.seed()
 	r.retire(0, 0)
-	meter := bystander.Start()
-	before := usage.Take(r.cfg.ServerPIDs)
+	meter := machine.StartMeter()
+	before := machine.Take(r.cfg.ServerPIDs)
 	observed := func(*load.Result) {}
 	if r.cfg.Observe != nil {
 		// Sessions can overlap more than in the recording.
@@ -223,7 +221,7 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	r.traffic.reset()
 	r.workers.Go(r.measurePauses)
 	r.tally.begin()
-	readErr := readSorted(in, func(e *recording.Entry) error {
+	readErr := readSorted(in, func(e *Entry) error {
 		r.planner.visit(e)
 		return r.ctx.Err()
 	})
@@ -235,7 +233,8 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	interrupted := outer.Err() != nil
 	r.abort()
 	r.workers.Wait()
-	elapsed, after := time.Since(r.tally.began), usage.Take(r.cfg.ServerPIDs)
+	elapsed := time.Since(r.tally.began)
+	after := machine.Take(r.cfg.ServerPIDs)
 	others := meter.Stop()
 
 	s := r.planner.summary
@@ -267,7 +266,7 @@ func (r *run) definition() string {
 	return fmt.Sprintf("recording %.6x, speed %s, copies %d", r.survey.digest, speed, r.cfg.Copies)
 }
 
-func addUsage(r *load.Result, before, after usage.Snapshot, hasServer bool) {
+func addUsage(r *load.Result, before, after machine.Snapshot, hasServer bool) {
 	answers, own, server := float64(max(1, r.Answers)), after.Own-before.Own, after.Server.CPU-before.Server.CPU
 	r.GeneratorCPUUS = float64(own.Microseconds()) / answers
 	if err := errors.Join(before.ServerErr, after.ServerErr); err != nil {

@@ -5,7 +5,6 @@ package replay
 import (
 	"slices"
 
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -43,7 +42,7 @@ type step struct {
 // An action is an operation with its expected result.
 type action struct {
 	code    messages.OpCode
-	op      *recording.Op
+	op      *Op
 	place   place
 	version int32
 	seed    uint32 // selects the data that is written or expected
@@ -52,7 +51,7 @@ type action struct {
 
 	origin   *mark // the earlier step that creates the node which this action changes; nil for the root and within one multi
 	creates  *node // the sequential node whose name the reply provides
-	stat     *recording.Stat
+	stat     *Stat
 	children []*node
 	count    int64 // negative if it is not compared
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -113,8 +112,8 @@ func (n *node) detach() {
 	}
 }
 
-func (n *node) stat() *recording.Stat {
-	return &recording.Stat{
+func (n *node) stat() *Stat {
+	return &Stat{
 		Version: n.version, ACLVersion: n.aversion, Size: n.size, Children: int32(len(n.children)), Ephemeral: n.owner != nil,
 	}
 }
@@ -139,7 +138,7 @@ func (p *planner) present(path string, size int32) *node {
 		p.absent(parent.path)
 		parent = p.present(parent.path, 0)
 	}
-	p.adjust(&recording.Op{Name: messages.OpCreate.String(), Path: path, Created: path, Size: int(size)})
+	p.adjust(&Op{Name: messages.OpCreate.String(), Path: path, Created: path, Size: int(size)})
 	n := p.find(path)
 	n.recorded = unknownVersion
 	if _, known := p.survey.initial[path]; parent.open && !known {
@@ -156,17 +155,17 @@ func (p *planner) absent(path string) {
 	case n.owner != nil && p.mayExpire(n.owner) && !p.tentative:
 		p.expire(n.owner)
 	default:
-		p.adjust(&recording.Op{Name: messages.OpDelete.String(), Path: path, Version: -1})
+		p.adjust(&Op{Name: messages.OpDelete.String(), Path: path, Version: -1})
 	}
 }
 
 // observe aligns a node's data with the stat of a recorded read.
-func (p *planner) observe(n *node, stat *recording.Stat) {
+func (p *planner) observe(n *node, stat *Stat) {
 	if n.unsized {
 		p.survey.initial[n.path], n.unsized = stat.Size, false
 	}
 	if n.size != stat.Size || n.recorded != unknownVersion && n.recorded != stat.Version {
-		p.adjust(&recording.Op{Name: messages.OpSetData.String(), Path: n.path, Version: -1, Size: int(stat.Size)})
+		p.adjust(&Op{Name: messages.OpSetData.String(), Path: n.path, Version: -1, Size: int(stat.Size)})
 	}
 	n.recorded = stat.Version
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Rows returns the latencies of a run, followed by a row for all its replies. That row has only a count unless it covers exactly the
@@ -78,7 +78,7 @@ func Server(version string, addresses []string) string {
 // Traffic describes rates in bytes per second. It also gives them in bits, the unit of a link's speed.
 func Traffic(sent, received float64) string {
 	rate := func(bytes float64) string {
-		return fmt.Sprintf("%s/s (%s Mbit/s)", messages.FormatSize(int64(bytes)), figure.Value(bytes*8/1e6))
+		return fmt.Sprintf("%s/s (%s Mbit/s)", text.FormatSize(int64(bytes)), figure.Value(bytes*8/1e6))
 	}
 	return "sent " + rate(sent) + " and received " + rate(received)
 }

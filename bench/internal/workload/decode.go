@@ -17,8 +17,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/notation"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 var (
@@ -72,8 +72,8 @@ func plainText(data []byte) ([]byte, error) {
 			return nil, errors.New(format.explanation)
 		}
 	}
-	if messages.IsUTF16(data) {
-		data = messages.DecodeText(data)
+	if text.IsUTF16(data) {
+		data = text.DecodeText(data)
 	}
 	if bytes.IndexByte(data, 0) >= 0 {
 		return nil, errors.New("the file contains NUL bytes, so it is binary, an archive or UTF-32; save the workload as UTF-8 text")

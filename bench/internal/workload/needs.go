@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Sizes on the wire, in bytes.
@@ -85,7 +85,7 @@ func (w *Workload) Needs() string {
 	return text + fmt.Sprintf(" (by default, jute.maxbuffer limits requests to %d bytes)", defaultFrameBytes)
 }
 
-func formatBytes(bytes float64) string { return messages.FormatSize(int64(min(bytes, 1<<62))) }
+func formatBytes(bytes float64) string { return text.FormatSize(int64(min(bytes, 1<<62))) }
 
 // fits returns an error if a message is too large for a frame, or if the generator needs more than limit bytes. source names the limit.
 func (w *Workload) fits(limit float64, source string) error {

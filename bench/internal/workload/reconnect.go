@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
@@ -60,7 +59,7 @@ func (r *runner) dropped(s *load.Session, err error) {
 		for t, owned := range c.owned {
 			c.owned[t] = slices.DeleteFunc(owned, func(ch child) bool { return ch.ephemeral })
 		}
-	case connlimit.Closed(err): // usual during an election; checkOutage reports the possible causes if it lasts
+	case wire.ClosedByConnLimit(err): // usual during an election; checkOutage reports the possible causes if it lasts
 		r.note("connection attempt failed: "+r.cfg.Servers[c.server]+" closed the connection", 1)
 	default:
 		r.note("connection attempt failed: "+err.Error(), 1)
@@ -187,7 +186,7 @@ func (r *runner) checkOutage(c *client) error {
 		return fmt.Errorf("gave up after %d consecutive timeouts: %w", c.timeouts, c.cause)
 	case c.attempts > len(r.cfg.Servers) && now-max(c.began, r.lastRecovery) > 2*r.cfg.ReplyTimeout:
 		hint := ""
-		if c.state == clientResuming && !c.expired && connlimit.Closed(c.cause) {
+		if c.state == clientResuming && !c.expired && wire.ClosedByConnLimit(c.cause) {
 			hint = "; the server may also be behind the client, for example if it was restored from an older copy"
 		}
 		return fmt.Errorf("gave up reconnecting after %v (the limit is twice --reply-timeout): %w%s",

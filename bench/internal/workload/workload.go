@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/server/userfile"
+	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
 //go:embed bundled/*.yaml

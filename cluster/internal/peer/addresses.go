@@ -82,8 +82,8 @@ func (ms *membership) updatePorts() {
 }
 
 // A reconfiguration needs a leader, and members that have moved cannot elect one at their stored addresses. Until the reconfiguration is
-// committed, the peer therefore listens and dials at the new addresses, which server/join discovers. Only addresses are replaced. The
-// membership's ids, roles and version are unchanged, and so are the quorums.
+// committed, the peer therefore listens and dials at the new addresses, which server/feature/join discovers. Only addresses are replaced.
+// The membership's ids, roles and version are unchanged, and so are the quorums.
 
 func (ms *membership) moved(e MemberMoved) {
 	m := ms.m

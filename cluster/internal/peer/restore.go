@@ -14,7 +14,7 @@ import (
 // like any proposal that only the leader has logged. It therefore needs no new message or log record, and early 0.1 members, which have no
 // restore, can take part.
 //
-//  1. The leader writes the backup's tree to a temporary snapshot next to its state (server/restore). Clients are served in the meantime.
+//  1. The leader writes the backup's tree to a temporary snapshot next to its state, while clients are served.
 //  2. The prep stage is paused until everything is committed and answered (zab/leader_restore.go). The leader's stages then stop, while its
 //     followers stay connected.
 //  3. The leader raises the restored tree's counters (versions and sequence numbers) above their last values in the ensemble, including the

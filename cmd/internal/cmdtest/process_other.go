@@ -6,9 +6,9 @@ import (
 	"os"
 	"os/exec"
 
-	"github.com/troupekeeper/troupe/cmd/internal/process"
+	"github.com/troupekeeper/troupe/cmd/internal/operate"
 )
 
-func detach(cmd *exec.Cmd) { process.NewSession(cmd) }
+func detach(cmd *exec.Cmd) { operate.NewProcessSession(cmd) }
 
 func killSession(p *os.Process) { _ = p.Kill() }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 func TestMain(m *testing.M) { testinput.Run(m) }

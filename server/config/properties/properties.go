@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Entry is one setting.
@@ -23,10 +23,10 @@ type Error struct {
 
 // Parse reads text in the syntax of Java properties files: `key=value`, `key:value` or `key value`, comments
 // from # or ! at the start of a line, a backslash at the end of a line continues it, \t \n \r \f and \uXXXX are escapes,
-// a backslash before any other character means that character. Text is UTF-8, or what messages.DecodeText makes that of. Keys and
+// a backslash before any other character means that character. Text is UTF-8, or what text.DecodeText makes that of. Keys and
 // values lose the white space around them, as in ZooKeeper.
-func Parse(text []byte) (entries []Entry, wrong []Error) {
-	lines := Lines(string(messages.DecodeText(text)))
+func Parse(s []byte) (entries []Entry, wrong []Error) {
+	lines := Lines(string(text.DecodeText(s)))
 	for i := 0; i < len(lines); i++ {
 		logical := trimLeftBlank(lines[i])
 		if logical == "" || logical[0] == '#' || logical[0] == '!' {

@@ -11,7 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // FuzzReadConf checks that an error in krb5.conf names its line, and that no setting enables an unsupported encryption type.
@@ -19,11 +19,11 @@ func FuzzReadConf(f *testing.F) {
 	f.Add("[libdefaults]\n default_realm = \"A\\\"\" # x\n ticket_lifetime = 1d 2h\n clockskew = 0x10\n permitted_enctypes = aes -rc4 des\n")
 	f.Add("[realms]*\r\nA =\r\n{\r\n kdc* = tcp/a, [::1]\r\n}*\r\n[domain_realm]\n.a = A\nstray")
 	file := filepath.Join(f.TempDir(), "krb5.conf")
-	f.Fuzz(func(t *testing.T, text string) {
-		if bytes.Contains(messages.DecodeText([]byte(text)), []byte("include")) {
+	f.Fuzz(func(t *testing.T, s string) {
+		if bytes.Contains(text.DecodeText([]byte(s)), []byte("include")) {
 			return // the input must not select files of this machine
 		}
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(s), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		conf, err := ReadConf(ConfSource{File: file})

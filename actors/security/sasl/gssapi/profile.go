@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -76,11 +76,11 @@ func (p *profile) readFile(file string, depth int) error {
 	if depth > maxIncludeDepth {
 		return errors.New("includes are cyclic or nested too deeply")
 	}
-	text, err := limited.ReadFile(file, limited.Text)
+	s, err := limited.ReadFile(file, limited.Text)
 	if err != nil {
 		return err
 	}
-	lines := profileLines(string(messages.DecodeText(text)))
+	lines := profileLines(string(text.DecodeText(s)))
 	var open []string // the current section and subsections
 	for i, line := range lines {
 		include, section := includeLine.FindStringSubmatch(line), sectionLine.FindStringSubmatch(line)

@@ -89,7 +89,7 @@ func TestServiceRunsWithTheUnitsUserAndPaths(t *testing.T) {
 func TestImageEqualsTheDockerfileAndServes(t *testing.T) {
 	needTools(t, "skopeo", "umoci", "jq", "curl")
 	input := artifacts(t)
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", repositoryRoot, "-buildvcs=false", "-o", input, "./cmd/internal/cabundle")
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", repositoryRoot, "-buildvcs=false", "-o", input, "./cmd/tools/cabundle")
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}

@@ -25,7 +25,7 @@ import (
 const (
 	checksumFile = "SHA256SUMS"
 	noticesName  = "THIRD-PARTY-NOTICES"
-	noticesFile  = "cmd/internal/troupe/" + noticesName
+	noticesFile  = "cmd/internal/command/" + noticesName
 	profileFile  = "cmd/troupe/release.pgo"
 )
 

@@ -19,7 +19,7 @@ import (
 
 const (
 	ownModule = "github.com/troupekeeper/troupe"
-	vendorDir = "server/console/web/vendor"
+	vendorDir = "server/feature/console/web/vendor"
 	// rootsHeading describes data that has another license than the module that holds it.
 	rootsHeading = "Mozilla's CA certificates, in golang.org/x/crypto/x509roots/fallback (MPL-2.0)"
 )
@@ -70,7 +70,7 @@ func (c *collector) addAll(ctx context.Context) error {
 			}
 		}
 	}
-	c.files[rootsHeading] = "cmd/internal/cabundle/NOTICE"
+	c.files[rootsHeading] = "cmd/tools/cabundle/NOTICE"
 	return errors.Join(c.addLicense("Troupe", "LICENSE"), c.addVendored(vendorDir), c.addRuntime())
 }
 

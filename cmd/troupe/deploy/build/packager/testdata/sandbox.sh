@@ -19,6 +19,6 @@ ln -s /proc/self/fd "$root/dev/fd"
 mkdir "$root/tmp/input"
 mount --bind -o ro "$2" "$root/tmp/input"
 cp testdata/*.sh "$root/tmp"
-(cd ../../../../.. && cp --parents Dockerfile LICENSE cmd/internal/troupe/THIRD-PARTY-NOTICES "$root/tmp")
+(cd ../../../../.. && cp --parents Dockerfile LICENSE cmd/internal/command/THIRD-PARTY-NOTICES "$root/tmp")
 ip link set lo up
 exec chroot "$root" env -i -C /tmp PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp IN_SANDBOX=1 bash "${@:3}"

@@ -1,2 +1,0 @@
-// Package commit identifies the source code from which a Go binary was built.
-package commit

@@ -1,7 +1,0 @@
-// Package usage reads the CPU time and resident memory of processes and of the machine.
-//
-// CPU times are totals since the process started. To measure an interval, read twice and subtract.
-//
-// A value that the operating system does not provide is reported as an error or as unknown, never as 0. The usage of other processes is
-// available only on Linux.
-package usage

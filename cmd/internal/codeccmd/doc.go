@@ -1,2 +1,0 @@
-// Package codeccmd implements `troupe codec`, which retires a codec that an ensemble has recorded.
-package codeccmd

@@ -1,0 +1,104 @@
+package command
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
+)
+
+// doubleDashes rewrites the arguments of cli for pflag. It adds the second dash to zkCli's long flags, turns @NAME into --context, and
+// moves long flags that follow the verb in front of it. The verb is the first argument that is none of these.
+func doubleDashes(flags *pflag.FlagSet, args []string) []string {
+	out := make([]string, 0, len(args))
+	for i := 0; i < len(args); i++ {
+		arg := args[i]
+		if name, is := contextName(arg); is {
+			out = append(out, "--context="+name)
+			continue
+		}
+		if arg == "--" {
+			return append(out, args[i:]...)
+		}
+		if !strings.HasPrefix(arg, "-") {
+			return append(out, flagsFirst(flags, args[i:])...)
+		}
+		name, _, inline := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+		flag := flags.Lookup(name)
+		if flag == nil && len(name) == 1 {
+			flag = flags.ShorthandLookup(name)
+		} else if flag != nil && !strings.HasPrefix(arg, "--") {
+			arg = "-" + arg
+		}
+		out = append(out, arg)
+		if flag != nil && flag.NoOptDefVal == "" && !inline && i+1 < len(args) { // the next argument is the value
+			i++
+			out = append(out, args[i])
+		}
+	}
+	return out
+}
+
+// flagsFirst returns the long flags of cli and the context among the words of a command, followed by the remaining words. The command
+// keeps its own options and their values, all single letters (-s is not --server there), @FILE and everything after --.
+func flagsFirst(flags *pflag.FlagSet, words []string) []string {
+	own := commandOptions(words[0])
+	var moved []string
+	kept := []string{words[0]}
+	for i := 1; i < len(words); i++ {
+		word := words[i]
+		if word == "--" {
+			return slices.Concat(moved, kept, words[i:])
+		}
+		long := strings.TrimPrefix(strings.TrimPrefix(word, "-"), "-")
+		name, _, inline := strings.Cut(long, "=")
+		takesValue, isOwn := own[name]
+		flag := flags.Lookup(name)
+		switch {
+		case namesContext(word) && !isValue(kept):
+			moved = append(moved, "--context="+word[1:])
+		case long == word, !isOwn && flag == nil:
+			kept = append(kept, word)
+		case isOwn:
+			if kept = append(kept, word); takesValue && !inline && i+1 < len(words) {
+				i++
+				kept = append(kept, words[i])
+			}
+		case inline || flag.NoOptDefVal != "":
+			moved = append(moved, "--"+long)
+		case i+1 == len(words):
+			return append(moved, "--"+long) // pflag reports the missing value; it must not take the verb instead
+		default:
+			i++
+			moved = append(moved, "--"+long, words[i])
+		}
+	}
+	return append(moved, kept...)
+}
+
+// isValue reports whether the argument that follows the words of a command is data, a credential or @FILE, and so never a context.
+func isValue(words []string) bool {
+	all := commands.All()
+	i := slices.IndexFunc(all, func(c *commands.Command) bool { return strings.EqualFold(c.Name, words[0]) })
+	if i < 0 {
+		return false
+	}
+	next := all[i].Next(commands.Words(words[1:]))
+	return next == commands.DataArgument || next == "auth" || strings.HasPrefix(next, "@")
+}
+
+// commandOptions maps the names of a shell command's options to whether they take a value.
+func commandOptions(verb string) map[string]bool {
+	options := map[string]bool{"o": true, "output": true, "json": false, "help": false}
+	for _, c := range commands.All() {
+		if c.Name != verb {
+			continue
+		}
+		for _, o := range c.Options {
+			options[o.Name] = o.Value != ""
+		}
+	}
+	return options
+}

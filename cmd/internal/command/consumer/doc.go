@@ -1,0 +1,2 @@
+// Package consumer implements `troupe consumer`, which operates durable consumers such as the webhook.
+package consumer

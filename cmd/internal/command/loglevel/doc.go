@@ -1,0 +1,2 @@
+// Package loglevel implements `troupe log-level`.
+package loglevel

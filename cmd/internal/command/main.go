@@ -1,0 +1,184 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/bench/cli"
+	"github.com/troupekeeper/troupe/cmd/internal/command/backup"
+	"github.com/troupekeeper/troupe/cmd/internal/command/codec"
+	"github.com/troupekeeper/troupe/cmd/internal/command/consumer"
+	"github.com/troupekeeper/troupe/cmd/internal/command/contexts"
+	"github.com/troupekeeper/troupe/cmd/internal/command/ensemble"
+	"github.com/troupekeeper/troupe/cmd/internal/command/history"
+	"github.com/troupekeeper/troupe/cmd/internal/command/leave"
+	"github.com/troupekeeper/troupe/cmd/internal/command/limit"
+	"github.com/troupekeeper/troupe/cmd/internal/command/lock"
+	"github.com/troupekeeper/troupe/cmd/internal/command/loglevel"
+	"github.com/troupekeeper/troupe/cmd/internal/command/migrate"
+	"github.com/troupekeeper/troupe/cmd/internal/command/newstage"
+	"github.com/troupekeeper/troupe/cmd/internal/command/provision"
+	"github.com/troupekeeper/troupe/cmd/internal/command/rebalance"
+	"github.com/troupekeeper/troupe/cmd/internal/command/recovery"
+	"github.com/troupekeeper/troupe/cmd/internal/command/roll"
+	"github.com/troupekeeper/troupe/cmd/internal/command/status"
+	"github.com/troupekeeper/troupe/cmd/internal/command/takeover"
+	"github.com/troupekeeper/troupe/cmd/internal/command/trace"
+	"github.com/troupekeeper/troupe/cmd/internal/command/user"
+	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/messages/notation/numflag"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/process"
+)
+
+// Program is the troupe binary, or a custom build of it.
+type Program struct {
+	Manual fs.FS         // the pages and screenshots of the manual
+	Alerts string        // the Prometheus alerting rules
+	Stages []custom.Spec // run in every server that the program starts
+	Custom bool          // the program is a custom build, even if it only registers its stages
+}
+
+// Run executes one command line and returns the exit code.
+func (p Program) Run(args []string) int {
+	if lock.Watchdog(args) {
+		return 0
+	}
+	useWritableTempDir()
+	args, err := process.FromImage(args)
+	if err != nil {
+		return exitWith(operate.UsageError{Err: err})
+	}
+	root := p.newRoot()
+	if p.Custom && len(args) > 0 && args[0] == "completion" {
+		root.Use = binaryName() // a completion script must be registered for the name that the user types
+	}
+	return exitWith(executeWithOutput(root, p.withDefaultCommand(args)))
+}
+
+// withDefaultCommand makes a custom build without arguments start a server.
+func (p Program) withDefaultCommand(args []string) []string {
+	if p.Custom && len(args) == 0 {
+		return []string{"serve"}
+	}
+	return args
+}
+
+const rootLong = `Troupe is a ZooKeeper-compatible coordination service built from actors. This program is its server, its
+client and its tools.`
+
+// newRoot makes the program's command with all below it.
+func (p Program) newRoot() *cobra.Command {
+	root := &cobra.Command{
+		Use:           "troupe",
+		Short:         "A ZooKeeper-compatible coordination service built from actors",
+		Long:          rootLong,
+		Example:       "  troupe serve\n  troupe cli create /hello world\n  troupe help getting-started",
+		Version:       server.Version,
+		SilenceErrors: true,
+		SilenceUsage:  true,
+	}
+	root.SetVersionTemplate(versionLine + "\n")
+	group := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+		for _, c := range commands {
+			c.GroupID = title
+		}
+		root.AddCommand(commands...)
+	}
+	group("Start", p.newServeCommand(), ensemble.New(p.Stages...), newCLICommand(), contexts.New())
+	group("Operate", provision.NewInit(p.Alerts), provision.NewCert(), user.New(), status.New(), newWhoCommand(), newTopCommand(),
+		trace.New(), roll.New(), leave.New(), limit.New(), loglevel.New(), rebalance.New(), cli.New())
+	group("Operate (backup and recovery)", backup.New(), history.New(), history.NewUndelete(), recovery.New(), newLogCommand(),
+		newSnapshotCommand())
+	group("Operate (migration)", migrate.NewImport(), migrate.NewExport(), migrate.NewCompare(), takeover.New())
+	group("Program", lock.NewLock(addTarget), lock.NewRegister(addTarget))
+	group("Extend", newstage.New(), consumer.New(), codec.New())
+	group("Reference", p.newVersionCommand())
+	root.AddCommand(leave.NewRollback())
+	addHelp(root, manual{p.Manual})
+	root.SetHelpCommandGroupID("Reference")
+	root.SetCompletionCommandGroupID("Reference")
+	useNotation(root)
+	return root
+}
+
+// useNotation gives the counts and durations in the flags of c and of all commands below it the same syntax.
+func useNotation(c *cobra.Command) {
+	c.Flags().VisitAll(numflag.UseNotation)
+	c.PersistentFlags().VisitAll(numflag.UseNotation)
+	for _, below := range c.Commands() {
+		useNotation(below)
+	}
+}
+
+func execute(root *cobra.Command, args []string) error {
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd(args...)
+	addScripts(root)
+	checkUsage(root)
+	offerContexts(root)
+	args, err := withContexts(root, args)
+	if err != nil {
+		return err
+	}
+	root.SetArgs(args)
+	if err := unknownCommand(root, args); err != nil {
+		return err
+	}
+	if completeOptions(root, args) {
+		return nil
+	}
+	if c, rest, _ := root.Find(args); c != root && !c.DisableFlagParsing {
+		if err := checkEmpty(c, rest); err != nil {
+			return err
+		}
+	}
+	c, err := root.ExecuteC()
+	if err != nil {
+		return suggesting{err, c}
+	}
+	return nil
+}
+
+// suggesting is the error of a command. Each command that its text suggests repeats the caller's connection flags.
+type suggesting struct {
+	err error
+	cmd *cobra.Command
+}
+
+// Error implements error.
+func (s suggesting) Error() string { return operate.Suggest(s.cmd, s.err.Error()) }
+
+// Unwrap returns the command's own error.
+func (s suggesting) Unwrap() error { return s.err }
+
+// exitWith prints the error, unless the command has already done so, and returns the exit code. The message may be the last line of a
+// server's log, so it is escaped and written like a log line, even to a file.
+func exitWith(err error) int {
+	if err != nil && !errors.As(err, new(operate.ExitCode)) {
+		fmt.Fprintln(process.Stderr(), "troupe:", text.PrintableLines(err.Error()+operate.Hint(err)))
+		process.Stderr().Flush(lastWordPatience)
+	}
+	return codeOf(err)
+}
+
+func codeOf(err error) int {
+	var code operate.ExitCode
+	switch {
+	case errors.As(err, &code):
+		return int(code)
+	case errors.As(err, &operate.UsageError{}), errors.As(err, &cli.UsageError{}):
+		return 2
+	}
+	return server.ExitCode(err)
+}
+
+// lastWordPatience is how long the program's end waits for who reads its standard error.
+const lastWordPatience = time.Second

@@ -1,0 +1,2 @@
+// Package rebalance implements `troupe rebalance`.
+package rebalance

@@ -1,0 +1,28 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/server/tool/screen"
+)
+
+// executeWithOutput runs a command line with standard output and standard error behind the output layer, screen.Writer. A command that
+// succeeds but cannot write its output fails. A closed pipe is not a failure, because readers such as head(1) stop early.
+func executeWithOutput(root *cobra.Command, args []string) error {
+	stdout, stderr := screen.NewWriter(os.Stdout, isTerminal(os.Stdout)), screen.NewWriter(os.Stderr, isTerminal(os.Stderr))
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	err := execute(root, args)
+	_ = stderr.Flush() // there is no other stream on which to report this error
+	if failed := stdout.Flush(); err == nil && failed != nil && !errors.Is(failed, syscall.EPIPE) {
+		return fmt.Errorf("failed to write the output: %w", failed)
+	}
+	return err
+}
+
+func isTerminal(f *os.File) bool { return screen.Width(f) > 0 }

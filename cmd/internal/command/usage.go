@@ -1,0 +1,136 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
+	"github.com/troupekeeper/troupe/server/process"
+)
+
+// checkUsage makes all commands below root handle invalid arguments and flags alike: they return a usage error with a suggestion.
+func checkUsage(root *cobra.Command) {
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return operate.UsageError{Err: nearestFlag(c, err)} })
+	for _, c := range root.Commands() {
+		checkArgs(c)
+	}
+}
+
+func checkArgs(c *cobra.Command) {
+	if check := c.Args; check != nil {
+		c.Args = func(c *cobra.Command, args []string) error {
+			err := check(c, args)
+			if err == nil || errors.As(err, &operate.UsageError{}) {
+				return err
+			}
+			if strings.Contains(err.Error(), "arg(s)") { // cobra's message gives only the number of arguments
+				return operate.UsageError{Err: fmt.Errorf("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))}
+			}
+			// Cobra reports every surplus argument as an unknown command.
+			return operate.UsageError{Err: errors.New(strings.Replace(err.Error(), "unknown command", "unexpected argument", 1))}
+		}
+	}
+	for _, below := range c.Commands() {
+		checkArgs(below)
+	}
+}
+
+// checkEmpty returns a usage error if the arguments of c contain an empty value, other than a node's.
+func checkEmpty(c *cobra.Command, args []string) error {
+	c.InitDefaultHelpFlag() // also adds the flags of the parents
+	checked := len(args)
+	if c.DisableFlagParsing || c.Name() == "register" { // the shell checks what follows its verb, and a node's value follows register's path
+		checked = 1
+	}
+	if err := process.CheckEmpty(c.Flags(), args, checked); err != nil {
+		return operate.UsageError{Err: err}
+	}
+	return nil
+}
+
+func given(args []string) string {
+	if len(args) == 0 {
+		return "missing argument"
+	}
+	return fmt.Sprintf("invalid arguments %q", strings.Join(args, " "))
+}
+
+// unknownCommand returns an error if args names a command that does not exist. It runs before flags are parsed, because the flags would
+// belong to the misspelled command.
+func unknownCommand(root *cobra.Command, args []string) error {
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		return nil
+	}
+	c, rest, _ := root.Find(args)
+	if !c.HasSubCommands() {
+		return nil
+	}
+	at := slices.IndexFunc(rest, func(word string) bool { return !strings.HasPrefix(word, "-") })
+	if at < 0 {
+		return nil
+	}
+	word := rest[at]
+	meant := nearest(c.Commands(), word)
+	if at > 0 && meant == word { // cobra has taken the command for the value of the flag before it
+		return operate.UsageError{Err: fmt.Errorf("%s must come after the command: write %s %s first", rest[at-1], c.CommandPath(), word)}
+	}
+	if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
+		meant = "troupe cli " + word
+	} else if c == root && usualNames[word] != "" {
+		meant = "troupe " + usualNames[word]
+	}
+	return operate.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
+		didYouMean("", meant), c.CommandPath())}
+}
+
+// usualNames maps the commands of zkServer.sh and other programs to Troupe's.
+var usualNames = map[string]string{
+	"start": "serve", "start-foreground": "serve", "run": "serve", "shell": "cli", "client": "cli", "zkCli": "cli", "connect": "cli",
+}
+
+func isShellCommand(word string) bool {
+	return slices.ContainsFunc(commands.All(), func(c *commands.Command) bool { return strings.EqualFold(c.Name, word) })
+}
+
+// nearestFlag adds a suggestion to an unknown-flag error. It also handles a long flag written with a single dash.
+func nearestFlag(c *cobra.Command, err error) error {
+	var unknown *pflag.NotExistError
+	if !errors.As(err, &unknown) {
+		return err
+	}
+	name := unknown.GetSpecifiedName()
+	if letters := unknown.GetSpecifiedShortnames(); letters != "" {
+		name = strings.TrimLeft(letters, "-")
+	}
+	var names []string
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	return fmt.Errorf("%w%s; see %s --help", err, didYouMean("--", operate.Nearest(name, names)), c.CommandPath())
+}
+
+// nearest returns the command name in list that is most similar to word, or "" if none is similar.
+func nearest(list []*cobra.Command, word string) string {
+	var names []string
+	for _, c := range list {
+		if c.IsAvailableCommand() {
+			names = append(names, c.Name())
+		}
+	}
+	return operate.Nearest(word, names)
+}
+
+func didYouMean(dashes, name string) string {
+	if name == "" {
+		return ""
+	}
+	return "; did you mean " + dashes + name + "?"
+}

@@ -1,0 +1,2 @@
+// Package user implements `troupe user`. It hashes passwords locally, so a cleartext password never leaves the process.
+package user

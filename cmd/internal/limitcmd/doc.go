@@ -1,2 +1,0 @@
-// Package limitcmd implements `troupe limit`. It uses only the admin routes, which need no session, so no limit can delay it.
-package limitcmd

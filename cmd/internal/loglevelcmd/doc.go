@@ -1,2 +1,0 @@
-// Package loglevelcmd implements `troupe log-level`.
-package loglevelcmd

@@ -1,0 +1,43 @@
+package operate
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/server/tool/adminport"
+)
+
+// Ensemble sends a series of requests through any member that responds. After an error, it looks for a member again.
+type Ensemble struct {
+	Flags   *Flags
+	Command *cobra.Command
+	Sticky  bool // keep using a member that has responded with an error
+
+	http *adminport.Options
+	port *adminport.Port // the member that responded last; nil if none
+}
+
+// Call runs a request against a member's admin port.
+func (e *Ensemble) Call(ctx context.Context, request func(p *adminport.Port) error) error {
+	if e.http == nil { // prompt for a password only once
+		o, err := e.Flags.HTTP(e.Command)
+		if err != nil {
+			return err
+		}
+		e.http = &o
+	}
+	if e.port == nil {
+		p, err := adminport.Find(ctx, *e.http)
+		if err != nil {
+			return err
+		}
+		e.port = p
+	}
+	err := request(e.port)
+	if err != nil && (!e.Sticky || !errors.As(err, new(*adminport.Error))) {
+		e.port = nil
+	}
+	return err
+}

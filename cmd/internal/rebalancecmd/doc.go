@@ -1,2 +1,0 @@
-// Package rebalancecmd implements `troupe rebalance`.
-package rebalancecmd

@@ -1,2 +1,0 @@
-// Package tracecmd implements `troupe trace`, which prints, saves and reads the events of the admin route /trace.
-package tracecmd

@@ -1,2 +1,0 @@
-// Package usercmd implements `troupe user`. It hashes passwords locally, so a cleartext password never leaves the process.
-package usercmd

@@ -1,0 +1,168 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/backup/archive"
+	"github.com/troupekeeper/troupe/persistence/backup/lineage"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// Subtree holds a node and its descendants at some point in history, without ephemeral nodes.
+type Subtree struct {
+	Path string
+	At   messages.Zxid // zxid of the deletion, or the requested transaction
+	Tree *tree.Tree    // has the node; see archive.Part
+
+	// The time and session of the deletion. Both are zero if a transaction was requested.
+	TimeMs  int64
+	Session messages.SessionID
+}
+
+// ErrNotDeleted indicates that no deletion of the node was found.
+var ErrNotDeleted = errors.New("no deletion of the node was found in this server's log")
+
+// maxDeleteGapMs is the longest pause, in milliseconds, between two deletes that belong to the deletion of one subtree. A client
+// deletes a subtree node by node, children first, while other clients may keep working.
+const maxDeleteGapMs = 60_000
+
+// Find reconstructs the subtree at path as it was right after the given zxid. If the zxid is 0, Find returns the subtree as it was
+// before its most recent deletion. That deletion includes the descendants that the same session deleted immediately before the node
+// itself.
+func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtree, error) {
+	r, err := s.open(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	defer r.release()
+	if at != 0 {
+		return r.subtree(path, &run{last: at})
+	}
+	return r.lastDeletion(path)
+}
+
+// subtree reconstructs the subtree at path as of the end of a run, without the deletes of that run.
+func (r *reader) subtree(path string, d *run) (*Subtree, error) {
+	part := archive.Part{Top: path, AcrossGaps: true, Undo: d.session, UndoFrom: d.first}
+	state, err := archive.TreeAt(r.ctx, r.place(r.local), archive.When{Zxid: d.last, Part: part}, nil)
+	if err != nil {
+		return nil, err
+	}
+	if _, ok := state.Tree.LookupString(path); !ok {
+		return nil, fmt.Errorf("%w: %s at %v, according to the files that this server still has", ErrNoValue, path, d.last)
+	}
+	return &Subtree{Path: path, At: d.last, Tree: state.Tree, TimeMs: d.timeMs, Session: d.session}, nil
+}
+
+// run is an unbroken sequence of deletes below a path by one session.
+type run struct {
+	session         messages.SessionID
+	first, last     messages.Zxid
+	firstMs, timeMs int64 // of the first and the last delete
+}
+
+// lastDeletion returns the subtree before the run of deletes that most recently deleted the node.
+func (r *reader) lastDeletion(path string) (*Subtree, error) {
+	var last *run
+	var missing gap
+	runs := map[messages.SessionID]*run{}
+	// An interrupted undelete can leave an empty container, which the server then sweeps. Its repetition must still find the deletion.
+	putBack := false // the node is a container from a put, and no client has written to its subtree since
+	v := visitor{
+		timeout: lineage.LogTimeout,
+		gap: func(g gap) {
+			clear(runs)
+			if onlyRestore := g.upto == g.after+1 && persistence.IsRestore(g.upto); !onlyRestore && g.upto > missing.upto {
+				missing = g
+			}
+		},
+		snapshot: func(lineage.Base, bool) error { clear(runs); return nil },
+		txn: func(t *txn) error {
+			eachChange(t, func(c Change, _ []byte) {
+				if !messages.HasPathPrefix(c.Path, path) {
+					return
+				}
+				if c.Path == path && c.Change == Created {
+					putBack = c.PutBack && c.owner.IsContainer()
+				} else if !c.PutBack && c.Swept == "" {
+					putBack = false
+				}
+				switch {
+				case c.Swept != "" && putBack && last != nil:
+					return
+				case c.Change != Deleted:
+					delete(runs, t.Session)
+					return
+				case c.Ephemeral:
+					return
+				}
+				now := runs[t.Session]
+				if now == nil || t.Seen-now.timeMs > maxDeleteGapMs {
+					now = &run{session: t.Session, first: t.Zxid, firstMs: t.Seen}
+					runs[t.Session] = now
+				}
+				now.last, now.timeMs = t.Zxid, t.Seen
+				if c.Path == path {
+					last = now
+					delete(runs, t.Session)
+				}
+			})
+			return nil
+		},
+	}
+	var first messages.Zxid
+	var err error
+	for v.after, v.upto = range windows(r.starts, r.Upto) {
+		clear(runs)
+		if first, err = r.visit(v); err != nil || last != nil {
+			break
+		}
+	}
+	var found *Subtree
+	var buildErr error
+	var built run
+	// The run may have started before the range that was read. The margin doubles, so that a long run takes few passes.
+	for margin := int64(maxDeleteGapMs); err == nil && last != nil; margin *= 2 {
+		if built != *last {
+			built = *last
+			found, buildErr = r.subtree(path, last)
+		}
+		if v.after == 0 || (buildErr == nil && found.hasAllCreated()) {
+			break
+		}
+		if _, ms := r.firstAfter(v.after); ms != 0 && last.firstMs-ms > maxDeleteGapMs {
+			break
+		}
+		clear(runs)
+		v.after, v.upto = r.startAt(last.firstMs-margin, v.after+1), last.last
+		_, err = r.visit(v)
+	}
+	switch {
+	case err != nil:
+	case last != nil && missing.upto > last.last: // an earlier deletion would bring back old values
+		err = fmt.Errorf("%s was deleted at %v, and possibly again later: %v; use another member, or undo that deletion with --at %v",
+			path, last.last, missing, last.first-1)
+	case missing.unlogged:
+		err = fmt.Errorf("the last deletion of %s is unknown: %v; try again or use another member", path, missing)
+	case last == nil:
+		err = fmt.Errorf("%s: %w, which starts at %v", path, ErrNotDeleted, first)
+	default:
+		return found, buildErr
+	}
+	return nil, err
+}
+
+// hasAllCreated reports whether s has every node that was ever created below its root, so that no earlier delete can matter.
+func (s *Subtree) hasAllCreated() bool {
+	top, _ := s.Tree.LookupString(s.Path)
+	for _, n := range top.Sorted {
+		if n.Creates64() != int64(n.NumChildren()) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,186 @@
+package history_test
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"testing"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/history"
+)
+
+type node struct {
+	Path             string
+	Data             []byte
+	ACL              []messages.ACL
+	Ctime, Mtime     int64
+	Version, Creates int32
+}
+
+func nodesOf(s *history.Subtree) (nodes []node) {
+	top, _ := s.Tree.LookupString(s.Path)
+	for path, n := range top.Sorted {
+		nodes = append(nodes, node{path, n.Data(), n.ACL(), n.Stat().Ctime, n.Stat().Mtime, n.Version(), n.Creates()})
+	}
+	return nodes
+}
+
+func (k *kit) find(path string, at messages.Zxid) (paths []string) {
+	k.t.Helper()
+	found, err := history.Find(k.t.Context(), k.source(), path, at)
+	disktest.Must(k.t, err)
+	for _, n := range nodesOf(found) {
+		paths = append(paths, n.Path)
+	}
+	return paths
+}
+
+// TestDeletedSubtreeIsPutTogether deletes a subtree node by node while another client keeps working, and expects the earlier state
+// back.
+func TestDeletedSubtreeIsPutTogether(t *testing.T) {
+	for _, withSnapshot := range []bool{false, true} {
+		k := newKit(t)
+		k.create(ann, "/app", "1")
+		k.create(ann, "/app/a", "")
+		k.create(ann, "/app/a/x", "x")
+		k.create(ann, "/app/job", "")
+		k.create(ann, "/apple", "")
+		k.ephemeral(bob, "/app/lock")
+		k.set(bob, "/app/a/x", "y")
+		k.delete(bob, "/app/job") // a normal delete by another client
+		before := k.state.Tree.LastZxid()
+		if withSnapshot {
+			k.snapshot()
+		}
+		k.delete(ann, "/app/a/x")
+		k.create(bob, "/app/status", "bob is at work")
+		k.do(bob, messages.OpCloseSession, &messages.CloseSessionTxn{Paths: []string{"/app/lock"}})
+		if withSnapshot {
+			k.snapshot() // in the middle of the deletion
+		}
+		k.delete(ann, "/app/a", "/app/status", "/app")
+		k.expect("deleted", k.find("/app", 0), "/app", "/app/a", "/app/a/x", "/app/status")
+		k.expect("before", k.find("/app", before), "/app", "/app/a", "/app/a/x")
+		k.create(bob, "/app", "by somebody who needs it")
+		found, err := history.Find(t.Context(), k.source(), "/app", 0)
+		disktest.Must(t, err)
+		open := messages.WorldACL(messages.PermAll)
+		want := []node{
+			{Path: "/app", Data: []byte("1"), ACL: open, Ctime: 3000, Mtime: 3000, Creates: 4},
+			{Path: "/app/a", Data: []byte{}, ACL: open, Ctime: 4000, Mtime: 4000, Creates: 1},
+			{Path: "/app/a/x", Data: []byte("y"), ACL: open, Ctime: 5000, Mtime: 9000, Version: 1},
+		}
+		for i := range want {
+			got := nodesOf(found)[i]
+			if !reflect.DeepEqual(got, want[i]) {
+				t.Errorf("snapshot %v: %+v, want %+v", withSnapshot, got, want[i])
+			}
+		}
+	}
+}
+
+// TestEarlierDeletesStayDeleted separates a client's deletes with pauses and other writes.
+func TestEarlierDeletesStayDeleted(t *testing.T) {
+	k := newKit(t)
+	for _, path := range []string{"/app", "/app/a", "/app/b", "/app/c"} {
+		k.create(ann, path, "")
+	}
+	k.delete(ann, "/app/a")
+	k.set(ann, "/app/b", "works on")
+	at := int64(k.next) * 1000
+	k.doAt(at, ann, messages.OpDelete, &messages.DeleteTxn{Path: "/app/b"})
+	k.doAt(at+61_000, ann, messages.OpDelete, &messages.DeleteTxn{Path: "/app/c"})
+	k.doAt(at+62_000, ann, messages.OpDelete, &messages.DeleteTxn{Path: "/app"})
+	k.expect("deleted at last", k.find("/app", 0), "/app", "/app/c")
+	if _, err := history.Find(t.Context(), k.source(), "/other", 0); !errors.Is(err, history.ErrNotDeleted) {
+		t.Errorf("a node that never was: %v", err)
+	}
+}
+
+// A subtree or a value needs no transactions from before its creation, and all later ones.
+func TestMissingSegment(t *testing.T) {
+	k := newKit(t)
+	k.create(ann, "/a", "")
+	k.roll()
+	lost := k.create(ann, "/a/child", "")
+	k.roll()
+	k.create(ann, "/a/new", "")
+	last := k.create(ann, "/a/new/child", "")
+	disktest.Must(t, k.fs.Remove(fmt.Sprintf("%s/log.%016x", k.store.Dir().LogDir, uint64(lost))))
+	for _, path := range []string{"/", "/a", "/a/child"} {
+		if found, err := history.Find(t.Context(), k.source(), path, last); err == nil || errors.Is(err, history.ErrNoValue) {
+			t.Errorf("%s: %+v, %v", path, found, err)
+		}
+	}
+	if _, err := history.Value(t.Context(), k.source(), "/a", last); err == nil {
+		t.Error("got a value that the missing segment may have changed")
+	}
+	k.expect("created after the gap", k.find("/a/new", last), "/a/new", "/a/new/child")
+}
+
+func TestOthersWriteDuringADeletion(t *testing.T) {
+	k := newKit(t)
+	for _, path := range []string{"/app", "/app/again", "/app/theirs", "/app/theirs/x"} {
+		k.create(ann, path, "first")
+	}
+	k.delete(ann, "/app/again", "/app/theirs/x")
+	k.delete(bob, "/app/theirs")
+	k.create(bob, "/app/again", "second")
+	k.delete(ann, "/app/again", "/app")
+	found, err := history.Find(t.Context(), k.source(), "/app", 0)
+	disktest.Must(t, err)
+	if got := nodesOf(found); len(got) != 2 || string(got[1].Data) != "second" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestSweptNodesHaveTheirReason(t *testing.T) {
+	k := newKit(t)
+	owners := map[string]messages.Owner{
+		"/ttl": messages.TTLOwner(500), "/container": messages.ContainerOwner, "/client": messages.ContainerOwner,
+		"/replaced": messages.TTLOwner(500),
+	}
+	create := func(path string, owner messages.Owner) {
+		root, _ := k.state.Tree.LookupString("/")
+		k.do(ann, messages.OpCreate, &messages.CreateTxn{Path: path, Owner: owner, ParentCreates: root.Creates() + 1})
+	}
+	for path, owner := range owners {
+		create(path, owner)
+	}
+	k.delete(ann, "/replaced")
+	create("/replaced", messages.ContainerOwner)
+	k.snapshot()
+	k.create(ann, "/other", "")
+	k.snapshot()
+	k.do(bob, messages.OpDeleteContainer, &messages.DeleteTxn{Path: "/client"})
+	for _, path := range []string{"/ttl", "/container", "/replaced"} {
+		k.do(0, messages.OpDeleteContainer, &messages.DeleteTxn{Path: path})
+	}
+	for path, want := range map[string]string{"/ttl": "ttl", "/container": "container", "/client": "", "/replaced": "container"} {
+		for _, limit := range []int{1, 20} { // the lower limit does not reach the creation
+			got, err := history.Read(t.Context(), k.source(), history.Query{Path: path, Limit: limit})
+			if err != nil || got.Changes[0].Swept != want {
+				t.Errorf("%s with the limit %d: got %+v, %v, want %q", path, limit, got, err, want)
+			}
+		}
+	}
+}
+
+func TestSweepAfterAnInterruptedUndeleteIsIgnored(t *testing.T) {
+	k := newKit(t)
+	container := func(op messages.OpCode) {
+		root, _ := k.state.Tree.LookupString("/")
+		k.do(ann, op, &messages.CreateTxn{Path: "/app", Owner: messages.ContainerOwner, ParentCreates: root.Creates() + 1})
+	}
+	container(messages.OpCreate)
+	k.create(ann, "/app/a", "")
+	k.delete(ann, "/app/a", "/app")
+	container(messages.OpPut)
+	k.do(0, messages.OpDeleteContainer, &messages.DeleteTxn{Path: "/app"})
+	k.expect("after a put", k.find("/app", 0), "/app", "/app/a")
+	container(messages.OpCreate)
+	k.do(0, messages.OpDeleteContainer, &messages.DeleteTxn{Path: "/app"})
+	k.expect("after a create", k.find("/app", 0), "/app")
+}

@@ -1,3 +1,0 @@
-// Package e2e tests the Go client against running servers, and runs the listings of its manual page. The tests in package client use fake
-// servers.
-package e2e

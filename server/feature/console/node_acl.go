@@ -1,0 +1,178 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/tool/subtree"
+)
+
+// Rights is a page's request to set a node's ACL.
+type Rights struct {
+	Path    string  `json:"path"`
+	ACL     []Grant `json:"acl"`
+	Version *int32  `json:"aversion"` // the expected ACL version
+	Below   bool    `json:"below"`    // apply to the whole subtree
+}
+
+// Foreseen is a preview of an ACL change.
+type Foreseen struct {
+	LocksOut bool  `json:"locks_out"` // the user would lose the permission to change the ACL
+	Nodes    int64 `json:"nodes"`
+	Same     int64 `json:"same"`   // nodes that already have this ACL
+	Denied   int64 `json:"denied"` // nodes that the user may not read
+}
+
+// Changed is the result of an ACL change.
+type Changed struct {
+	Nodes int64    `json:"nodes"`
+	Left  int      `json:"left"` // nodes whose ACL could not be changed
+	Why   []string `json:"why"`  // the first errors, each with its node's path
+}
+
+const maxReasons = 20
+
+// rights parses and validates a request to set an ACL.
+func (r *Request) rights() (*Rights, []messages.ACL, *client.Client, error) {
+	q := &Rights{}
+	if err := r.read(q, 0); err != nil {
+		return nil, nil, nil, err
+	}
+	if err := validPath(q.Path); err != nil {
+		return nil, nil, nil, err
+	}
+	acl, err := r.s.aclOf(q.ACL)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	if q.Version == nil || *q.Version == -1 {
+		return nil, nil, nil, badRequest("aversion is required: send the version of the ACL that was read, so that concurrent changes are not " +
+			"overwritten")
+	}
+	c, err := r.Client()
+	return q, acl, c, err
+}
+
+// previewACL reports the effect of an ACL change without making it: POST /console/api/node/acl/preview. The response is a stream of
+// Work lines.
+func (s *Service) previewACL(r *Request, progress func(int)) (any, error) {
+	q, acl, c, err := r.rights()
+	if err != nil {
+		return nil, err
+	}
+	f := &Foreseen{Nodes: 1}
+	if f.LocksOut, err = subtree.LocksOut(r.Context(), c, acl); err != nil || !q.Below {
+		return f, err
+	}
+	all, err := subtree.CompareACL(r.Context(), subtree.Place{Client: c, Path: q.Path, Progress: progress}, acl, nil)
+	if err != nil {
+		return nil, err
+	}
+	f.Nodes, f.Same, f.Denied = all.Nodes+all.Denied, all.Same, all.Denied
+	return f, nil
+}
+
+// setACL sets the ACL of a node or of a whole subtree: POST /console/api/node/acl. The response is a stream of Work lines.
+func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
+	q, acl, c, err := r.rights()
+	if err != nil {
+		return nil, err
+	}
+	ctx := r.Context()
+	if !q.Below {
+		if _, err = c.SetACL(ctx, q.Path, acl, *q.Version); err != nil {
+			return nil, r.denied(err, "administer", q.Path)
+		}
+		return &Changed{Nodes: 1, Why: []string{}}, nil
+	}
+	if err := checkACLVersion(ctx, c, q); err != nil {
+		return nil, err
+	}
+	all, err := subtree.CompareACL(ctx, subtree.Place{Client: c, Path: q.Path}, acl, nil)
+	if err != nil {
+		return nil, err
+	}
+	out := &Changed{Why: []string{}}
+	out.Nodes, err = all.SetACL(ctx, c, acl, subtree.ACLOptions{
+		Version:  -1,
+		Progress: func(done, _ int) { progress(done) },
+		Left: func(path string, err error) {
+			if out.Left++; out.Left <= maxReasons {
+				out.Why = append(out.Why, r.denied(err, "administer", path).Error())
+			}
+		},
+	})
+	return out, err
+}
+
+// checkACLVersion returns an error if the ACL of the subtree's root has changed since the page read it.
+func checkACLVersion(ctx context.Context, c *client.Client, q *Rights) error {
+	stat, err := c.Exists(ctx, q.Path)
+	if err == nil && stat.Aversion != *q.Version {
+		err = &problem{http.StatusConflict,
+			fmt.Errorf("another client has changed the ACL of %s: reload it and try again (%w)", q.Path, messages.ErrBadVersion)}
+	}
+	return err
+}
+
+// aclOf converts and validates the entries of an ACL.
+func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
+	if len(grants) == 0 {
+		return nil, badRequest("the ACL is empty, which would make the node inaccessible")
+	}
+	var acl []messages.ACL
+	for _, g := range grants {
+		p, err := permsOf(g.Perms)
+		if err != nil {
+			return nil, err
+		}
+		if g.Scheme == "" || p == 0 {
+			return nil, badRequest("the ACL entry for %s %s needs a scheme and at least one permission", g.Scheme, g.ID)
+		}
+		id := messages.Identity{Scheme: g.Scheme, ID: g.ID}
+		if _, hash, _ := strings.Cut(g.ID, ":"); g.Scheme == messages.SchemeDigest && (hash == "" || hash == maskedHash) {
+			if id, err = s.hashed(auth.UserName(id), g.Password); err != nil {
+				return nil, err
+			}
+		}
+		acl = append(acl, messages.ACL{Perms: p, ID: id})
+	}
+	return acl, nil
+}
+
+// maskedHash replaces the hash of a digest identity for readers without the admin permission.
+const maskedHash = "x"
+
+// hashed returns the digest identity for a user and a password.
+func (s *Service) hashed(user, password string) (messages.Identity, error) {
+	if password == "" {
+		return messages.Identity{}, badRequest("the ACL entry for the digest user %q needs a password", user)
+	}
+	ids, err := s.env.Auth.Authenticate(auth.Peer{}, nil, messages.SchemeDigest, []byte(user+":"+password))
+	if err != nil {
+		return messages.Identity{}, badRequest("this server does not accept the digest scheme: %w", err)
+	}
+	for _, id := range ids {
+		if id.Scheme == messages.SchemeDigest {
+			return id, nil
+		}
+	}
+	return messages.Identity{}, badRequest("the user %q cannot be used in an ACL", user)
+}
+
+// permsOf parses permission letters.
+func permsOf(letters string) (p messages.Perm, err error) {
+	for _, l := range letters {
+		bit := strings.IndexRune("rwcda", l) // in the order of the permission bits
+		if bit < 0 {
+			return 0, badRequest("invalid ACL permission %q: use c, d, r, w or a", l)
+		}
+		p |= 1 << bit
+	}
+	return p, nil
+}

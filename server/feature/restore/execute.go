@@ -1,0 +1,269 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/persistence"
+
+	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// done records the last restore that this server performed.
+type done struct {
+	sum       uint64 // hash of the file
+	at        int64  // monotonic microseconds
+	outcome   Outcome
+	requested map[messages.ServerID]bool // the servers that have received a request for this restore
+}
+
+// dedupWindow is the period in which identical restore requests to different servers count as one restore. Scripts often send the same
+// request to each server.
+const dedupWindow = 10 * time.Minute
+
+// spareBytes is the disk space that must remain free after everything that a restore writes.
+const spareBytes = 64 << 20
+
+// nodeBytes is the approximate size of a node in a snapshot, excluding its name and data.
+const nodeBytes = 64
+
+var errLongSequences = errors.New("the backup has sequence numbers above 2147483647, which early 0.1 builds cannot load, and not every " +
+	"member is known to run a newer one; upgrade and start all members first")
+
+func (s *Service) leads() bool {
+	v := s.o.View()
+	return v != nil && (v.Role == stage.RoleLeader || v.Role == stage.RoleStandalone)
+}
+
+// execute performs a restore on the leader. It returns a nil Outcome for a dry run.
+func (s *Service) execute(ctx context.Context, q *Request, r *members.Request, p *progress) (*Outcome, error) {
+	if !s.leads() {
+		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
+	}
+	if s.current.Load() != nil || (!q.DryRun && !s.current.CompareAndSwap(nil, p)) {
+		return nil, problem(http.StatusConflict, errors.New("nothing was restored: another restore is in progress; wait for it to finish"))
+	}
+	defer s.current.CompareAndSwap(p, nil)
+	begun := s.o.Clock.MonoUs()
+	outcome, err := s.steps(ctx, q, r, p)
+	if outcome != nil && !outcome.Already {
+		outcome.Seconds = float64((s.o.Clock.MonoUs()-begun)/1000) / 1000
+	}
+	return outcome, err
+}
+
+func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *progress) (*Outcome, error) {
+	emit := p.emit
+	unchanged := func(err error) error { return fmt.Errorf("nothing was restored: %w", err) }
+	if err := disk.MkdirDurable(s.o.FS, s.o.Dir); err != nil {
+		return nil, unchanged(err)
+	}
+	hasTurn := false
+	defer func() {
+		if hasTurn {
+			<-s.turn
+		}
+	}()
+	from, err := s.source(ctx, q, r, func(phase string) error {
+		emit(&Report{Phase: phase}) // starts the heartbeats
+		select {
+		case s.turn <- struct{}{}:
+			hasTurn = true
+		case <-ctx.Done():
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return nil, unchanged(err)
+	}
+	if from.done != nil {
+		return from.done, nil
+	}
+	restored, info := from.tree, from.info
+	warnings, err := s.check(ctx, from)
+	if err != nil {
+		return nil, unchanged(err)
+	}
+	view := s.o.View()
+	if view == nil {
+		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
+	}
+	foreign := q.AtMs == 0 && q.AtZxid == 0 && (info.Ensemble == 0 || info.Ensemble != s.o.Store.EnsembleID())
+	if foreign { // clients may have seen later writes in the backup's ensemble
+		restored.Fork(info.Zxid)
+	}
+	choice, err := s.chooseUsers(restored, view.Tree, q.KeepUsers, foreign)
+	if err != nil {
+		return nil, problem(http.StatusConflict, unchanged(err))
+	}
+	warnings = append(warnings, choice.warnings...)
+	zxid := s.restoreZxid(view, restored)
+	first := &Report{Phase: PhaseCompare, Warnings: optional(warnings), Backup: &Backup{
+		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
+	}}
+	if !q.DryRun {
+		p.announce(zxid)
+		if first.Zxid = zxid.String(); s.o.Clients != nil {
+			first.Clients = optional(s.o.Clients())
+		}
+	}
+	emit(first)
+	compared := make(chan Changes, 1) // runs concurrently with the save, which takes about as long
+	go func() { compared <- compare(view.Tree, restored, choice.origin) }()
+	if q.DryRun {
+		changes := <-compared
+		emit(&Report{Changes: &changes})
+		return nil, nil
+	}
+	saved, before, err := s.save(ctx, emit)
+	changes := <-compared
+	changes.Details = &Details{MetadataOnly: changes.Details.MetadataOnly} // only a dry run reports paths and values
+	emit(&Report{Changes: &changes})
+	if err == nil {
+		err = ctx.Err()
+	}
+	if err != nil {
+		return nil, unchanged(fmt.Errorf("failed to save the current data first: %w", err))
+	}
+	emit(&Report{Phase: PhasePrepare, Saved: saved})
+	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
+	s.started.Add(1)
+	was, err := s.replace(view, restored, zxid, outcome, p, choice)
+	if err != nil {
+		return nil, err
+	}
+	outcome.Saved = s.saveLast(*saved, before, was)
+	s.mu.Lock()
+	s.last = done{from.sum, s.o.Clock.MonoUs(), *outcome, map[messages.ServerID]bool{r.From: true}}
+	s.mu.Unlock()
+	if err := s.awaitSessions(ctx, emit); err != nil {
+		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("the data was restored at %s and the previous data is saved in %s, but %w",
+			outcome.Zxid, outcome.Saved.File, err))
+	}
+	return outcome, nil
+}
+
+// check returns an error unless the members can hold the restored state. The warnings name the members that could not be checked.
+func (s *Service) check(ctx context.Context, from *source) (warnings []string, err error) {
+	if from.tree.HasExcessCreates() && !s.o.Keeper.Upgraded() {
+		return nil, problem(http.StatusConflict, errLongSequences)
+	}
+	bytes := int64(from.info.DataSize + nodeBytes*from.info.Nodes)
+	if err := s.checkFreeSpace(bytes + s.presentBytes()); err != nil {
+		return nil, err
+	}
+	return checkMembers(askAll[capacity](ctx, s, callCapacity, bytes), s.o.Members.Self(), bytes)
+}
+
+// checkFreeSpace returns an error if the disk has too little free space for the restore.
+func (s *Service) checkFreeSpace(bytes int64) error {
+	free, err := s.o.FS.Free(s.o.Dir)
+	if need := bytes + spareBytes; err == nil && free < need {
+		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %s free, but the restore needs %s: free up disk space on the "+
+			"leader, server %d", s.o.Dir, text.FormatSize(free), text.FormatSize(need), s.o.Members.Self()))
+	}
+	return err
+}
+
+// presentBytes returns the approximate size of a backup of the current data. The newest snapshot may be much smaller than that.
+func (s *Service) presentBytes() (bytes int64) {
+	if view := s.o.View(); view != nil {
+		view.Tree.Read(func(t *tree.Tree) { bytes = min(t.DataSize()+nodeBytes*int64(t.NodeCount()), t.MemorySize()) })
+	}
+	return bytes
+}
+
+// save backs up the current data.
+func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.Info, error) {
+	emit(&Report{Phase: PhaseSave})
+	stream, err := s.o.Backups.TakeAtOnce(ctx)
+	if err != nil {
+		return nil, file.Info{}, err
+	}
+	defer stream.Close()
+	name := path.Join(s.o.Dir, nameBefore(stream.Info))
+	info, err := file.Save(s.o.FS, name, stream, nil)
+	if err != nil {
+		return nil, info, err
+	}
+	return &Saved{Server: int(s.o.Members.Self()), File: name, Zxid: info.Zxid.String()}, info, nil
+}
+
+func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
+
+// restoreZxid returns the zxid for the restore of a backup's tree.
+func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Zxid {
+	newest := restored.LastZxid()
+	view.Tree.Read(func(t *tree.Tree) {
+		if t.ForkedAfter(newest) || restored.ForkedAfter(newest) {
+			newest = persistence.BeyondFork(newest)
+		}
+	})
+	if view.Role == stage.RoleStandalone {
+		return persistence.RestoreZxidAlone(view.LastZxid(), newest)
+	}
+	return persistence.RestoreZxid(s.o.Epoch(), newest)
+}
+
+// replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
+func (s *Service) replace(
+	view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress, choice *userChoice,
+) (*tree.Tree, error) {
+	outcome.Zxid, outcome.Nodes = zxid.String(), restored.Summary().Nodes-restored.EphemeralCount()
+	with, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
+	if err != nil {
+		return nil, fmt.Errorf("nothing was restored: %w", err)
+	}
+	defer with.Abort()
+	if choice.outdated(view.Tree) {
+		return nil, problem(http.StatusConflict, errors.New("nothing was restored: the users, limits or quotas have just changed; try again"))
+	}
+	// Another leader may have told the caller in the meantime that nothing was restored.
+	if now := s.o.View(); now == nil || now.Generation != view.Generation || !p.advance(preparing, replacing) {
+		return nil, problem(http.StatusServiceUnavailable, errLeadershipLost)
+	}
+	p.emit(&Report{Phase: PhaseReplace, Zxid: outcome.Zxid})
+	type answer struct {
+		was *tree.Tree
+		err error
+	}
+	answers := make(chan answer, 1)
+	s.o.Root.Send(s.o.Role, actors.ReplaceState{With: with, Done: func(was *tree.Tree, err error) { answers <- answer{was, err} }})
+	a := <-answers
+	p.advance(replacing, decided)
+	if a.err != nil && a.was != nil && !errors.Is(a.err, actors.ErrRestoreLost) {
+		a.err = undecidedError{a.err}
+	}
+	return a.was, a.err
+}
+
+// saveLast saves the exact state that was replaced, if there were writes after the earlier backup. If that fails, the earlier backup
+// remains.
+func (s *Service) saveLast(saved Saved, info file.Info, was *tree.Tree) Saved {
+	if was.LastZxid() == info.Zxid {
+		return saved
+	}
+	last := file.Of(was.Summary(), time.UnixMilli(s.o.Clock.WallMs()), s.o.Release, info.Members)
+	last.Ensemble, last.Timeline = info.Ensemble, info.Timeline
+	name := path.Join(s.o.Dir, nameBefore(last))
+	if _, err := file.SaveTree(s.o.FS, name, was, s.o.Store.Dir().DatabaseID, last); err != nil {
+		return saved
+	}
+	if err := s.o.FS.Remove(saved.File); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return saved
+	}
+	return Saved{Server: saved.Server, File: name, Zxid: last.Zxid.String()}
+}

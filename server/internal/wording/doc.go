@@ -1,2 +1,0 @@
-// Package wording formats servers, addresses and long texts in the same way for all reports and errors.
-package wording

@@ -1,5 +1,0 @@
-module github.com/troupekeeper/troupe/server/interop
-
-go 1.27.0
-
-require github.com/go-zookeeper/zk v1.0.4

@@ -1,0 +1,16 @@
+//go:build !unix
+
+package process
+
+import (
+	"io"
+	"os"
+)
+
+func access(path string, _ uint32) error {
+	_, err := os.Stat(path)
+	return err
+}
+
+// BecomeOwner does nothing on this system.
+func BecomeOwner(string, io.Writer) error { return nil }

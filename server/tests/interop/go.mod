@@ -1,0 +1,5 @@
+module github.com/troupekeeper/troupe/server/tests/interop
+
+go 1.27.0
+
+require github.com/go-zookeeper/zk v1.0.4

@@ -1,0 +1,2 @@
+// Package subtree tests package subtree against running servers.
+package subtree
