@@ -42,6 +42,9 @@ func check(o Options, warnings []config.Warning) error {
 	if problems := fileProblems(o, strict); len(problems) > 0 {
 		return &config.Error{Problems: problems}
 	}
+	if err := checkReleases(o.Config, anyMember); err != nil {
+		return err
+	}
 	if strict {
 		if err := checkMemberCertificate(o.Config); errors.Is(err, tlsconfig.ErrClientKey) {
 			fmt.Fprintln(os.Stderr, "warning: other members may reject ssl.quorum.client.keyStore.location:", text.Printable(err.Error()))

@@ -22,7 +22,7 @@ func ExampleEmbed() {
 	}
 	defer e.Stop()
 
-	c, err := client.Connect(ctx, client.Options{Servers: e.Addresses()})
+	c, err := client.Dial(ctx, e.ConnectString(), client.Options{})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func ExampleEmbed_ensemble() {
 	defer e.Stop()
 	e.StopServer(e.Leader())
 
-	c, err := client.Connect(ctx, client.Options{Servers: e.Addresses(), Wait: true})
+	c, err := client.Dial(ctx, e.ConnectString(), client.Options{})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func ExampleEmbed_stage() {
 				for i := range batch {
 					for _, c := range batch[i].Changes() {
 						if messages.HasPathPrefix(c.Path, "/frozen") {
-							batch[i].Refuse(messages.ErrNoAuth)
+							batch[i].Reject(messages.ErrNoAuth, "/frozen is read-only")
 						}
 					}
 				}
@@ -78,7 +78,7 @@ func ExampleEmbed_stage() {
 	}
 	defer e.Stop()
 
-	c, err := client.Connect(ctx, client.Options{Servers: e.Addresses()})
+	c, err := client.Dial(ctx, e.ConnectString(), client.Options{})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func ExampleServer_Feed() {
 		log.Fatal(err)
 	}
 	defer e.Stop()
-	c, err := client.Connect(ctx, client.Options{Servers: e.Addresses()})
+	c, err := client.Dial(ctx, e.ConnectString(), client.Options{})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -14,7 +14,6 @@ import (
 
 // serveEarlyProbes reports on the admin port that this process is alive but not ready while it waits for its ensemble or reads
 // ZooKeeper's data. Otherwise a container would be killed by its liveness probe. The real admin server takes over the port afterward.
-// The state must start with "wait", which earlier releases of troupe status match.
 func (s *Server) serveEarlyProbes(state string, reason func() string) (stop func()) {
 	c := s.config.Admin
 	if !c.Enabled || c.Port == 0 {

@@ -49,12 +49,9 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 
 // checkRestart returns an error if the binary that a restart would execute cannot take over this process's command line.
 func (s *Server) checkRestart(ctx context.Context) error {
-	command := process.Command{Path: s.restart.Program(), Args: os.Args, Translated: os.Args[1:], CheckWithSelf: true}
+	command := process.Command{Path: s.restart.Program(), Args: os.Args}
 	command.Codecs = extensions.RequiredCodecs(s.env)
 	command.JoinObstacle = s.joinObstacle()
-	if translated, err := process.FromImage(os.Args[1:]); err == nil {
-		command.Translated = translated
-	}
 	err := command.Check(ctx)
 	if err != nil {
 		s.log.Warn().Err(err).Msg("refused a restart; this server keeps running")
@@ -94,6 +91,10 @@ func serve(r *process.Restarter, o Options, warnings []config.Warning, started f
 	o.ownsLog = true
 	o, stopped, err := joinUntil(stop, o)
 	if err != nil || stopped {
+		return err
+	}
+	// No port is open yet, so members that start together do not wait for each other's response.
+	if err := checkReleases(o.Config, quorumOfMembers); err != nil {
 		return err
 	}
 	s, err := New(o)

@@ -340,7 +340,7 @@ func TestWriteOnlyBucket(t *testing.T) {
 	s.checkAfter(2 * time.Minute)
 }
 
-// TestLocalDirectoryNamedLikeBucket uses the directory that release 0.1.0 created for an s3:// URL.
+// TestLocalDirectoryNamedLikeBucket uses a local directory whose name contains "s3:".
 func TestLocalDirectoryNamedLikeBucket(t *testing.T) {
 	t.Parallel()
 	const dir = "./s3:/bucket/prefix"

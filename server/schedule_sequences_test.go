@@ -30,11 +30,11 @@ const (
 	actRestore       archiveAction = "restore"        // the ensemble returns to its first state
 	// The leader purges log while backup.dir is unreachable. The outage ends with the next action, before any schedule has retried.
 	actOutage archiveAction = "outage"
-	// The leader runs release 0.6, which archives log after a gap. It is upgraded with the next action, which therefore finds the gap.
-	actOldRelease archiveAction = "release-0.6"
+	// The archive continues after a gap without a backup, as stored archives may. The next action finds the gap.
+	actStoredGap archiveAction = "stored-gap"
 )
 
-var archiveActions = []archiveAction{actRestart, actPurgeRestart, actTransfer, actTransferPurge, actRestore, actOutage, actOldRelease}
+var archiveActions = []archiveAction{actRestart, actPurgeRestart, actTransfer, actTransferPurge, actRestore, actOutage, actStoredGap}
 
 // TestArchiveSurvivesSequences checks that the newest state can be restored from the leader's backup.dir alone, or that a finding
 // reports why not. It runs every pair of actions and, with -long, every sequence of three.
@@ -125,12 +125,12 @@ func (w *archiveWalk) step(action archiveAction) {
 		w.purge()
 		w.wantOutageReported()
 		return
-	case actOldRelease:
+	case actStoredGap:
 		w.purge()
 		w.restart()
 		w.write((*scheduled).write)
 		w.outage.Store(false)
-		w.archiveLikeOldRelease()
+		w.archiveWithGap()
 		w.lost = false // that release did not record the loss
 		return
 	}

@@ -195,15 +195,15 @@ func (w *archiveWalk) wantOutageReported() {
 	}
 }
 
-// archiveLikeOldRelease copies the leader's log without keys and without saving a backup first, as release 0.6 does after a restart.
-func (w *archiveWalk) archiveLikeOldRelease() {
+// archiveWithGap copies the leader's log without keys and without saving a backup first.
+func (w *archiveWalk) archiveWithGap() {
 	env := w.env()
 	place := archive.Place{FS: w.memory, Backups: w.dir(w.leader), Store: env.Store, Upto: env.View().LastZxid(), Tree: env.View().Tree}
 	_, err := new(archive.Copier).Copy(place, 0)
 	disktest.Must(w, err)
 	err = w.compare()
-	if w.kind != inBucket && !errors.Is(err, archive.ErrIncomplete) { // that release uploads nothing after a gap
-		w.failf("the old release has left no gap: %v", err)
+	if w.kind != inBucket && !errors.Is(err, archive.ErrIncomplete) { // nothing is uploaded after a gap
+		w.failf("the copy has left no gap: %v", err)
 	}
 }
 

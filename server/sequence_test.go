@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
@@ -78,32 +77,6 @@ func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
 	_, err = restore.RestoreSubtree(w.ctx, w.target(), "/q", w.backup, nil)
 	w.must(err)
 	w.wantNext("/q", count+2) // one number is skipped, so that the cversion rises
-}
-
-func TestRestoreOfLongSequenceNumbersNeedsUpgradedMembers(t *testing.T) {
-	slowtest.Mark(t)
-	t.Parallel()
-	w := newKeeperWorld(t)
-	w.create(client.Persistent, "/q")
-	env := w.Members[0].Server().Env()
-	expect := func(upgraded bool, want string) {
-		t.Helper()
-		env.Keeper.SetMembers(upgraded, upgraded)
-		stream, err := env.Backups.TakeAtOnce(w.ctx)
-		w.must(err)
-		defer stream.Close()
-		answer, err := env.Members.Call(w.ctx, env.Members.Self(), "restore", restore.Request{DryRun: true}, stream)
-		w.must(err)
-		defer answer.Close()
-		if reports, err := io.ReadAll(answer); err != nil || !strings.Contains(string(reports), want) {
-			t.Errorf("upgraded %v: got %s and %v, want %s in it", upgraded, reports, err, want)
-		}
-	}
-	expect(false, `"changes"`)
-	expect(true, `"changes"`)
-	w.raiseCount("/q", 5_000_000_000)
-	expect(true, `"changes"`)
-	expect(false, "upgrade and start all members")
 }
 
 func TestLocksWithLongSequenceNumbers(t *testing.T) {

@@ -337,7 +337,7 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 	if _, err := with.Set(ctx, "/secret", nil, -1); !errors.Is(err, messages.ErrSystemError) {
 		t.Errorf("a write during the codec's removal returned %v", err)
 	}
-	table := systemnode.Table{Name: "codecs", Path: messages.CodecsPath + "/reverse"} // a leader of 0.3 does not wait for the voters
+	table := systemnode.Table{Name: "codecs", Path: messages.CodecsPath + "/reverse"} // this write does not wait for the members
 	must(nil, table.Write(ctx, leader.Server().Env(), "127.0.0.1", func([]byte, bool) ([]byte, error) { return []byte("/secret\n"), nil }))
 	refused(get())
 	if r := lacking.HTTP("GET", "/readyz", ""); r.Status != http.StatusOK {

@@ -47,7 +47,7 @@ func (f *flags) queryVersions(ctx context.Context) string {
 	return strings.Join(slices.DeleteFunc(slices.Compact(versions), func(v string) bool { return v == "" }), ", ")
 }
 
-// parseVersion returns the program and version in a response to srvr, such as "Troupe 0.1.0", or "" if the response has none.
+// parseVersion returns the program and version in a response to srvr, such as "Troupe 1.2.3", or "" if the response has none.
 func parseVersion(response string) string {
 	r := srvr.Parse(response)
 	name := programAndVersion.FindString(r.Program + " " + r.Version)

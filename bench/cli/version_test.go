@@ -18,7 +18,7 @@ import (
 
 func TestParseVersion(t *testing.T) {
 	for response, want := range map[string]string{
-		"Zookeeper version: 3.9.4-troupe-0.1.0-8733bd2, built on 2026-01-02 03:04 UTC\nMode: leader\n": "Troupe 0.1.0-8733bd2",
+		"Zookeeper version: 3.9.4-troupe-1.2.3-8733bd2, built on 2026-01-02 03:04 UTC\nMode: leader\n": "Troupe 1.2.3-8733bd2",
 		"Zookeeper version: 3.8.4-9316c2a, built on 2024-02-12 22:16 UTC\n":                            "ZooKeeper 3.8.4-9316c2a",
 		"Zookeeper version: 3.8.0-${mvngit.commit.id}, built on 2024-12-29 17:54 UTC\n":                "ZooKeeper 3.8.0",
 		"ClickHouse Keeper version: v24.3.1-stable\n":                                                  "ClickHouse Keeper v24.3.1-stable",

@@ -34,14 +34,14 @@ type Sample struct {
 	WarmupSeconds []float64 `json:"warmup_seconds,omitempty"`
 	// ForeignCores is a lower bound of the CPU usage of other programs, for a measurement without a Result or Phases. Zero means unknown.
 	ForeignCores float64 `json:"foreign_cores,omitempty"`
-	// GeneratorLimited reports that the load generator limited the measurement. Files of earlier releases lack it.
+	// GeneratorLimited reports that the load generator limited the measurement. A saved file may lack it.
 	GeneratorLimited bool `json:"generator_limited,omitempty"`
 }
 
 // Comparison is everything a comparison measured.
 type Comparison struct {
 	load.Outcome
-	// Commits holds the commit of each Troupe subject, or "unknown". Files of earlier releases have neither Commits nor Warmup.
+	// Commits holds the commit of each Troupe subject, or "unknown". A saved file may lack Commits and Warmup.
 	Commits map[string]string `json:"commits,omitempty"`
 	Warmup  *Warmup           `json:"warmup,omitempty"`
 
@@ -59,10 +59,10 @@ type Comparison struct {
 	Workloads []string `json:"workloads,omitempty"`
 	// Unanswered lists the measurements that received no answer within the measured time. They have no sample.
 	Unanswered []Attempt `json:"unanswered,omitempty"`
-	// Kills lists the leader kills of all subjects. Files of earlier releases have none.
+	// Kills lists the leader kills of all subjects. A saved file may lack them.
 	Kills []Kill `json:"kills,omitempty"`
-	// Freezes lists the leader freezes of all subjects, and FreezeTiming describes the settings that determine their pauses. Files of
-	// earlier releases have neither.
+	// Freezes lists the leader freezes of all subjects, and FreezeTiming describes the settings that determine their pauses. A saved
+	// file may lack both.
 	Freezes      []Kill `json:"freezes,omitempty"`
 	FreezeTiming string `json:"freeze_timing,omitempty"`
 	// TLS is true if all servers used TLS on all ports.

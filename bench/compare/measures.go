@@ -22,7 +22,7 @@ const (
 
 // Names of the measures that are not a steady load.
 const (
-	measureIdleMemory   = "idle session, memory" // only in the files of 0.1 and 0.2
+	measureIdleMemory   = "idle session, memory" // only in saved files
 	measureIdleCPU      = "idle sessions, server CPU"
 	measureFill         = "create w64 c8"
 	measureFillMemory   = "znode, memory after fill"

@@ -26,7 +26,7 @@ func (s Sample) attempt() Attempt {
 	return Attempt{Measure: s.Measure, Subject: s.Subject, Round: s.Round}
 }
 
-// answered reports whether the sample holds a result. A rate or a time of zero means that no answer arrived; files from earlier releases
+// answered reports whether the sample holds a result. A rate or a time of zero means that no answer arrived; saved files may
 // contain such samples. Only the cost of idle sessions can really be zero or negative.
 func (s Sample) answered() bool {
 	return s.Value > 0 || s.Measure == measureIdleMemory || s.Measure == measureIdleCPU

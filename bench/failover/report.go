@@ -33,12 +33,12 @@ type Report struct {
 	Interrupted bool    `json:"interrupted,omitempty"`
 	// ServerVersion lists the distinct programs and versions of the servers. The command sets it if the servers report them.
 	ServerVersion string `json:"server_version,omitempty"`
-	// Window is the number of writes that a client sends together. Files of earlier releases have no Window and no Impact.
+	// Window is the number of writes that a client sends together. A saved file may lack Window and Impact.
 	Window int     `json:"window,omitempty"`
 	Impact *Impact `json:"impact,omitempty"`
 	// Messages counts the disconnects and rejections by server and cause.
 	Messages []load.Message `json:"messages,omitempty"`
-	// Disconnected counts the distinct clients that each server has lost, by its address. It is nil in files of earlier releases.
+	// Disconnected counts the distinct clients that each server has lost, by its address. It is nil if a saved file lacks it.
 	Disconnected map[string]int `json:"disconnected,omitzero"`
 	load.Outcome
 }

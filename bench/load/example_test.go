@@ -6,13 +6,11 @@ import (
 	"context"
 	"fmt"
 	"log"
-	"os"
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/config"
 )
 
 // readThenWrite is a scenario that the package does not have: each session reads
@@ -75,25 +73,9 @@ func Example() {
 
 // startServer starts a server in this process; any other will do.
 func startServer() (address string, stop func()) {
-	dir, err := os.MkdirTemp("", "example-*")
+	e, err := server.Embed(context.Background(), server.EmbedOptions{})
 	if err != nil {
 		log.Fatal(err)
 	}
-	conf, _, err := config.Load("", nil, map[string]string{
-		"clientPort": "0", "clientPortAddress": "127.0.0.1", "dataDir": dir, "admin.enableServer": "false", "forceSync": "no",
-	})
-	if err != nil {
-		log.Fatal(err)
-	}
-	s, err := server.New(server.Options{Config: conf})
-	if err == nil {
-		err = s.Start()
-	}
-	if err != nil {
-		log.Fatal(err)
-	}
-	return s.ClientAddress(), func() {
-		s.Stop()
-		_ = os.RemoveAll(dir)
-	}
+	return e.Address(1), e.Stop
 }

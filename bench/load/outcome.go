@@ -19,7 +19,7 @@ const (
 	VerdictInterrupted = "interrupted" // ended early, without a failure until then
 )
 
-// Outcome is the part that all saved reports have in common. It is empty in the files of earlier releases.
+// Outcome is the part that all saved reports have in common. It is empty if a saved file lacks it.
 type Outcome struct {
 	Verdict string `json:"verdict,omitempty"`
 	// Failures lists every reason why the run failed.

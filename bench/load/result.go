@@ -36,7 +36,7 @@ type Result struct {
 	Distribution string  `json:"distribution,omitempty"`
 
 	// Definition describes the parts of the load that the other fields do not, such as "70% reads" or the digest of a workload. Runs
-	// with different definitions are not comparable. It is empty if there are no such parts, and in the files of earlier releases.
+	// with different definitions are not comparable. It is empty if there are no such parts, and a saved file may lack it.
 	Definition string `json:"definition,omitempty"`
 	// Workload is the name of the workload of which this result is a phase. ValueBytes is then 0, because the sizes vary.
 	Workload string `json:"workload,omitempty"`
@@ -78,7 +78,7 @@ type Result struct {
 	Disturbed bool `json:"disturbed,omitempty"`
 	// Warnings explain why the result may not reflect the server's performance. In a disturbed run, the first describes the disturbance.
 	Warnings []string `json:"warnings,omitempty"`
-	// ServerVersion lists the distinct programs and versions of the servers, such as "Troupe 0.1.0". The command sets it if the servers
+	// ServerVersion lists the distinct programs and versions of the servers, such as "Troupe 1.2.3". The command sets it if the servers
 	// report them; [Run] leaves it empty.
 	ServerVersion string `json:"server_version,omitempty"`
 

@@ -146,7 +146,7 @@ func TestKeysAreSharedAndResizedBelowAReadOnlyAncestor(t *testing.T) {
 	a.clean()
 }
 
-func TestTheTreeOfAnEarlierReleaseIsUsedAndRemoved(t *testing.T) {
+func TestATreeWithoutMarkersIsUsedAndRemoved(t *testing.T) {
 	a := newApplication(t, "/bench")
 	a.create("", "/bench", "/bench/numbered", "/bench/0000", "/bench/0001", "/bench/queue")
 	a.create(string(keyspace.AppendValue(nil, 0, 7, 100)), "/bench/0000/00000000", "/bench/queue/item-0000000003")

@@ -20,22 +20,3 @@ func TestMark(t *testing.T) {
 		t.Errorf("%v has the code %q", err, Of(err))
 	}
 }
-
-func TestTextsOfReleasedServers(t *testing.T) {
-	for text, want := range map[string]Code{
-		`no handler for calls of the name "x"`:                      UnknownCall,
-		"it has not joined an ensemble yet":                         NotJoined,
-		"server 2: it has not joined an ensemble yet":               "",
-		"waiting to join an ensemble: found 1 of 3 servers":         NotJoined,
-		"server 3 is not a member":                                  NotMember,
-		"/backups has no backup named a.backup":                     NoSuchBackup,
-		`request rejected: /restore has no parameter "name"`:        UnknownParameter,
-		"server 1: the ensemble does not accept new sessions yet":   AwaitsSessions,
-		"This ZooKeeper instance is not currently serving requests": NoLeader,
-		"list the bucket: connection refused":                       "",
-	} {
-		if got := OfText(text); got != want {
-			t.Errorf("%q has the code %q, want %q", text, got, want)
-		}
-	}
-}

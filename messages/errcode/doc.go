@@ -1,3 +1,3 @@
 // Package errcode identifies the errors on which another process acts. A code accompanies the text in admin responses and in calls between
-// members, and the receiver tests for it with errors.Is. Only released.go reads an error's text.
+// members, and the receiver tests for it with errors.Is.
 package errcode

@@ -79,7 +79,7 @@ func (a *Server) namedBackup(r *http.Request) (_ *storedBackup, status int, err 
 			return receiveBackupFile(a.env.Members.Call(ctx, id, backupFileCall, name, nil))
 		})
 	}
-	if !remote || errors.Is(err, members.ErrEarlierRelease) {
+	if !remote {
 		stored, err = a.openStoredBackup(r.Context(), name)
 	}
 	if errors.Is(err, errcode.NoSuchBackup) {

@@ -37,8 +37,7 @@ type FeedEvent struct {
 	Time    int64        `json:"time"`    // the proposer's clock, milliseconds since 1970
 	Session string       `json:"session"` // whose transaction it is
 	Changes []FeedChange `json:"changes"`
-	// Timeline identifies the branch of the history; every restore and recovery starts one. It is 0 for the initial timeline, and from a
-	// server of an earlier release.
+	// Timeline identifies the branch of the history; every restore and recovery starts one. It is 0 for the initial timeline.
 	Timeline Zxid `json:"-"`
 }
 
@@ -181,15 +180,13 @@ func (r *feedReader) event(id, timelineID, data string) error {
 		return fmt.Errorf("invalid event id %q: not a zxid", id)
 	}
 	zxid := messages.Zxid(n)
-	var timeline *messages.Zxid // nil from a server of an earlier release
-	if n, err := strconv.ParseUint(strings.TrimPrefix(timelineID, "0x"), 16, 64); err == nil {
-		timeline = new(messages.Zxid(n))
+	n, err = strconv.ParseUint(strings.TrimPrefix(timelineID, "0x"), 16, 64)
+	if err != nil {
+		return fmt.Errorf("event %v: invalid timeline %q", zxid, timelineID)
 	}
+	timeline := messages.Zxid(n)
 	if data != "" && (!r.o.Resume || zxid > r.o.After) {
-		e := &FeedEvent{Zxid: zxid}
-		if timeline != nil {
-			e.Timeline = *timeline
-		}
+		e := &FeedEvent{Zxid: zxid, Timeline: timeline}
 		if err := json.Unmarshal([]byte(data), e); err != nil {
 			return fmt.Errorf("event %v: %w", zxid, err)
 		}
@@ -198,7 +195,9 @@ func (r *feedReader) event(id, timelineID, data string) error {
 		}
 	}
 	if !r.o.Resume || zxid > r.o.After {
-		r.o.After, r.o.Resume, r.o.Timeline = zxid, true, timeline
+		r.o.After = zxid
+		r.o.Resume = true
+		r.o.Timeline = &timeline
 		if r.o.Position != nil {
 			r.o.Position(zxid)
 		}

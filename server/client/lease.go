@@ -22,8 +22,8 @@ import (
 // because the leader itself creates or revalidates the session. If P is completed without a heartbeat, by a commit or with
 // followerCommit, the follower reports its touches at that point.
 //
-// A Troupe server reports only one touch in each 1/32 of the timeout. The leader adds that interval to the timeout, but a leader of an
-// earlier release does not, and the handshake does not reveal the leader's release. The client therefore subtracts the interval.
+// A Troupe server reports only one touch in each 1/32 of the timeout. A Troupe leader adds that interval to the timeout, but the handshake
+// does not promise that. The client therefore subtracts the interval.
 //
 // A later leader gives every session a full timeout when it starts. It starts after the sending of any request that a quorum has
 // acknowledged for its predecessor. Troupe's sync is such a request. ZooKeeper's leader answers a sync without a quorum, and continues to
@@ -43,8 +43,8 @@ type serverKind int
 const (
 	// kindZooKeeper reports all touches at each heartbeat. The leader sends a heartbeat every half tick.
 	kindZooKeeper serverKind = iota
-	// kindCoarse is a Troupe server that makes no promise in the handshake: an earlier release, or a member that follows ZooKeeper. It may
-	// report only the first touch of each tick, and its sync may be ZooKeeper's.
+	// kindCoarse is a Troupe server that makes no promise in the handshake, such as a member that follows ZooKeeper. It may report only the
+	// first touch of each tick, and its sync may be ZooKeeper's.
 	kindCoarse
 	// kindPrompt is a Troupe server whose sync reports the touches and needs a quorum. See jute.AppendProvesSessions.
 	kindPrompt

@@ -12,7 +12,7 @@ import (
 )
 
 // errNoOperatorCalls is the error for a server that closes an operator connection without acknowledging it.
-var errNoOperatorCalls = errors.New("the server closed the connection: it is ZooKeeper or an early 0.1 build, has " +
+var errNoOperatorCalls = errors.New("the server closed the connection: it is ZooKeeper, has " +
 	"admin.onClientPort=false, or has reached a connection limit (maxClientCnxns)")
 
 // DialOperator opens an operator connection to the client port at addr. The connection carries HTTP/1.1 requests to the server's admin

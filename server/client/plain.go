@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ZooKeeper and earlier Troupe releases do not support the operations for large trees: they reply with ErrUnimplemented and close the
-// connection. The client remembers such "plain" servers and falls back to standard ZooKeeper requests for them.
+// ZooKeeper does not support the operations for large trees: it replies with ErrUnimplemented and closes the connection.
+// The client remembers such "plain" servers and falls back to standard ZooKeeper requests for them.
 // A custom stage that must check each node causes the same error with a rejection, which applies only to that request.
 
 const (

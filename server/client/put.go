@@ -9,10 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// ErrNoPut means that the server or its leader does not support Put, because it is ZooKeeper or an earlier Troupe release. Nothing was
-// changed.
-var ErrNoPut = errors.New("the leader cannot set versions and timestamps because it runs an early 0.1 build or is not Troupe: transfer " +
-	"leadership to a member that runs this release (troupe cli move-leader)")
+// ErrNoPut means that the server or its leader does not support Put, because it is ZooKeeper. Nothing was changed.
+var ErrNoPut = errors.New("the leader cannot set versions and timestamps because it is not Troupe")
 
 // Put creates or updates a node with explicit version counters and timestamps, such as those from a backup or another ensemble, and
 // returns its Stat. It requires full administrative rights. After a connection loss, repeating the put with PutChange completes any

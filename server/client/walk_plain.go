@@ -144,9 +144,6 @@ func (w *plainWalk) addLookup(ctx context.Context, n *unvisited, found *Walked) 
 	if err != nil {
 		return err
 	}
-	if r.Cursor != 0 { // the session has moved to an earlier release, which has started a complete walk
-		w.c.sendUnbounded(messages.OpWalk, &jute.WalkRequest{Path: w.c.serverPath(n.path), Cursor: r.Cursor, End: true})
-	}
 	if len(r.Nodes) > 0 && !r.Nodes[0].Denied {
 		found.Owner, found.Creates, found.ExcessCreates = r.Nodes[0].Owner, r.Nodes[0].Creates, r.Nodes[0].ExcessCreates
 	}

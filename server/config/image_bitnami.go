@@ -77,7 +77,7 @@ func (l *loader) remarkBitnami() {
 	}
 	if isTruthy(l.imageValue("ZOO_ENABLE_AUTH")) {
 		origin := sourcePlace{kind: originZoo, name: "ZOO_ENABLE_AUTH"}
-		l.warn(origin, "", "clients without a password are accepted, as in Bitnami's image; early 0.1 builds rejected them: "+enforce)
+		l.warn(origin, "", "clients without a password are accepted, as in Bitnami's image: "+enforce)
 	} else if anonymous := l.imageValue("ALLOW_ANONYMOUS_LOGIN"); anonymous != "" && !isTruthy(anonymous) {
 		l.warn(sourcePlace{kind: originZoo, name: "ALLOW_ANONYMOUS_LOGIN"}, "",
 			"has no effect: clients without a password are accepted. Configure users with ZOO_ENABLE_AUTH, and "+enforce)

@@ -205,24 +205,12 @@
         - code: prefer_unmatched
           text: an entry of leader.prefer matches no voter
           next: troupe help zones
-    - meaning: "*Note.* A member runs another version, which may lack a feature."
+    - meaning: "*Note.* The members run different versions. It is degraded if one is too old for a rolling upgrade."
       fix: Finish the [upgrade](upgrading.md).
       kinds:
         - code: releases_differ
           text: the members run different releases
           next: troupe roll --dry-run
-        - code: earlier_release
-          text: it runs an early 0.1 build
-          next: troupe help rolling-upgrades
-        - code: member_lacks_users
-          text: it runs release 0.1
-          next: troupe help upgrading
-        - code: crl_ignored
-          secret: true
-          next: troupe help tls
-        - code: stages_unknown
-          text: the stages of some members are unknown
-          next: troupe help rolling-upgrades
     - meaning: "*Note.* A member prevents ClickHouse Keeper's extensions."
       fix: See [ClickHouse](clickhouse.md).
       kinds:

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -108,8 +107,8 @@ func (c *Calls) admit(ctx context.Context, caller call.Voice, m *messages.Call) 
 // dials back, which costs a second connection per call. Source addresses are not compared, because NAT and multi-homed hosts change them,
 // and all users of a machine share them. The dial-back needs no quorum or election link, so it also works for excluded members.
 //
-// A random nonce identifies the call. It travels in the Hello's incarnation field, because 0.1 members reject frames with new fields. The
-// caller confirms a nonce once, and only together with the called server's id and a digest of the request (see claim).
+// A random nonce identifies the call. It travels in the Hello's incarnation field, because a link rejects frames with unknown fields.
+// The caller confirms a nonce once, and only together with the called server's id and a digest of the request (see claim).
 func (c *Calls) verify(ctx context.Context, caller messages.Hello, allowed audience, m *messages.Call) error {
 	known := c.Members().Members
 	if allowed == currentAndFormerMembers && c.o.Former != nil {
@@ -160,12 +159,6 @@ func (c *Calls) dialBack(ctx context.Context, address string, caller messages.He
 		return err
 	}
 	confirmed, err := readJSON[bool](s)
-	if errors.Is(err, ErrEarlierRelease) {
-		// An earlier release cannot confirm calls, but it sends the same incarnation on all its links. That is weak evidence, because the
-		// incarnation is not secret. However, such a member itself serves every call to any process.
-		v, up := s.connected()
-		confirmed, err = up && v.Peer().Incarnation == caller.Incarnation, nil
-	}
 	switch {
 	case err != nil:
 		select {

@@ -24,8 +24,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/errcode"
 )
 
-// ErrEarlierRelease means that a member runs a release that does not support calls, or does not support this call.
-var ErrEarlierRelease = errors.New("it runs release 0.7 or earlier, which does not support this request")
+// ErrUnknownCall means that a member has no handler for a call, as during a rolling upgrade that adds the call.
+var ErrUnknownCall = errors.New("its release does not support this request")
 
 // ErrNotJoined means that a server cannot handle a call because it is still waiting to join or bootstrap an ensemble.
 var ErrNotJoined = errors.New("it has not joined an ensemble yet")

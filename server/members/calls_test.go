@@ -128,7 +128,7 @@ func TestFailuresReachTheCaller(t *testing.T) {
 	if string(got) != "half" || err == nil || !strings.Contains(err.Error(), "server 1: the disk is full") {
 		t.Errorf("got %q and %v", got, err)
 	}
-	if _, err := members.Ask[int](t.Context(), calls[1], 1, "unheard-of", nil); !errors.Is(err, members.ErrEarlierRelease) {
+	if _, err := members.Ask[int](t.Context(), calls[1], 1, "unheard-of", nil); !errors.Is(err, members.ErrUnknownCall) {
 		t.Errorf("a call that nobody knows: %v", err)
 	}
 	_, err = members.Ask[int](t.Context(), calls[1], 9, "half", nil)

@@ -1,11 +1,11 @@
 package members
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 
 	"github.com/troupekeeper/troupe/cluster/call"
@@ -79,22 +79,11 @@ func (s *stream) Credit(parts uint32) {
 
 // Ended is called when the call ends. Further writes fail, and reads fail once the parts already received have been read.
 func (s *stream) Ended(reason string) {
-	code := errcode.OfLink(reason)
-	if code == errcode.UnknownCall {
-		s.cancel(fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease))
-		return
+	var code errcode.Code
+	if strings.Contains(reason, "connection refused") || strings.Contains(reason, "actively refused") { // the latter on Windows
+		code = errcode.PortClosed
 	}
 	s.cancel(Transient(code.Mark(fmt.Errorf("%s: %s", s.peer, reason))))
-}
-
-// connected returns the stream's voice, and reports whether its link has come up.
-func (s *stream) connected() (v call.Voice, up bool) {
-	select {
-	case <-s.begun:
-		return s.voice, true
-	default:
-		return v, false
-	}
 }
 
 // hangUp notifies the peer that this side has ended the call.
@@ -150,15 +139,15 @@ func (s *stream) next() {
 
 // end returns the error for the last part. The codes about the peer itself are dropped, so that this server cannot pass them on.
 func (s *stream) end(failure string) error {
-	switch code := cmp.Or(s.code, errcode.OfText(failure)); {
+	switch {
 	case failure == "":
 		return io.EOF
-	case code == errcode.UnknownCall:
-		return fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease)
-	case code == errcode.NotJoined:
+	case s.code == errcode.UnknownCall:
+		return fmt.Errorf("%s: %w", s.peer, ErrUnknownCall)
+	case s.code == errcode.NotJoined:
 		return fmt.Errorf("%s: %w", s.peer, ErrNotJoined)
 	default:
-		return code.Mark(fmt.Errorf("%s: %s", s.peer, failure))
+		return s.code.Mark(fmt.Errorf("%s: %s", s.peer, failure))
 	}
 }
 
@@ -190,7 +179,7 @@ func (s *stream) sendPart(p *messages.CallPart) error {
 	return nil
 }
 
-// finish sends the last part, with err if it is not nil. The error's code precedes it in an empty part, which earlier releases skip.
+// finish sends the last part, with err if it is not nil. The error's code precedes it in an empty part.
 func (s *stream) finish(err error) {
 	if code := errcode.Of(err); code != "" {
 		_ = s.sendPart(&messages.CallPart{Failure: string(code)})

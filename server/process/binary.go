@@ -6,23 +6,18 @@ import (
 	"debug/elf"
 	"io"
 	"os"
-	"runtime/debug"
 	"slices"
 )
 
-// readBuildInfo returns nil if the file is unreadable or is not a Go program.
-func readBuildInfo(path string) *debug.BuildInfo {
-	info, _ := buildinfo.ReadFile(path)
-	return info
+// isGoProgram reports whether the file is a readable Go binary.
+func isGoProgram(path string) bool {
+	_, err := buildinfo.ReadFile(path)
+	return err == nil
 }
 
 func isExecutable(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
-}
-
-func usesTroupe(info *debug.BuildInfo) bool {
-	return info.Main.Path == module || slices.ContainsFunc(info.Deps, func(m *debug.Module) bool { return m.Path == module })
 }
 
 // mentions reports whether the file is readable and contains text.

@@ -1,10 +1,10 @@
 package process
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"runtime"
-	"runtime/debug"
 	"strings"
 	"testing"
 )
@@ -16,7 +16,7 @@ func command(t *testing.T, script, args string) Command {
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	return Command{Path: path, Args: strings.Fields("troupe " + args), Translated: strings.Fields(args)}
+	return Command{Path: path, Args: strings.Fields("troupe " + args)}
 }
 
 // matches reports whether err contains want, or is nil if want is empty.
@@ -39,22 +39,26 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestCheckEarlierRelease(t *testing.T) {
-	troupe := &debug.BuildInfo{Path: module + "/cmd/troupe"}
-	custom := &debug.BuildInfo{Path: "mystage", Deps: []*debug.Module{{Path: module}}}
-	for _, c := range []struct {
-		info               *debug.BuildInfo
-		script, args, want string
-	}{
-		{troupe, `[ "$*" = "serve --pprof=invalid -- zoo.cfg" ] && exit 1; exit 2`, "serve -- zoo.cfg", ""},
-		{troupe, "echo unknown stage >&2; exit 2", "serve zoo.cfg", "unknown stage"},
-		{troupe, "exit 2", "", "needs the argument serve"},
-		{custom, "exit 2", "serve zoo.cfg", "cmd.Main"},
-		{custom, "exit 2", "zoo.cfg", ""},
-	} {
-		if err := command(t, c.script, c.args).checkEarlierRelease(t.Context(), c.info); !matches(err, c.want) {
-			t.Errorf("%s %s: got %v, want %q", c.info.Path, c.args, err, c.want)
+func TestCheckRefusesUnsupportedRollback(t *testing.T) {
+	for release, want := range map[string]string{"0.6.0": "a rollback is supported only to 0.7", "0.7.0": "", "1.0.0-rc.1": ""} {
+		script := `[ "$1" = version ] && echo troupe ` + release + " && exit; echo $" + variable + " " + confirmation
+		if err := command(t, script, "serve").Check(t.Context()); !matches(err, want) {
+			t.Errorf("%s: got %v, want %q", release, err, want)
 		}
+	}
+}
+
+func TestCheckRefusesOtherGoPrograms(t *testing.T) {
+	binary, err := os.ReadFile(os.Args[0])
+	c := command(t, "", "serve")
+	if err == nil {
+		err = os.WriteFile(c.Path, bytes.ReplaceAll(binary, []byte(variable), bytes.ToLower([]byte(variable))), 0o700)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Check(t.Context()); !matches(err, "not a supported release") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -52,7 +52,7 @@ func check(files []File) error {
 				return fmt.Errorf("%s has no measurement, because its run failed: %s", f.Name, r.Failures[0])
 			}
 			if len(r.Origins) == 0 {
-				return fmt.Errorf("%s has no latency histograms, because an early 0.1 build wrote it, and percentiles cannot be merged "+
+				return fmt.Errorf("%s has no latency histograms, and percentiles cannot be merged "+
 					"without them; repeat the run with this release", f.Name)
 			}
 			for _, o := range r.Origins {

@@ -27,7 +27,7 @@ type Diff struct {
 type Side struct {
 	File  string   `json:"file"`
 	About []string `json:"about"`
-	// Outcome combines all results in the file. For earlier releases, it is derived from their errors.
+	// Outcome combines all results in the file. If the file has none, it is derived from their errors.
 	load.Outcome
 
 	errors map[string]errorCount
@@ -84,7 +84,7 @@ func Of(a, b *Run) *Diff {
 	loads := loadWarnings(a, b)
 	d.Summary.LoadsDiffer = len(loads) > 0
 	if a.defined && b.undefined || a.undefined && b.defined {
-		loads = append(loads, "one file comes from release 0.1, which does not record the whole load: check that the loads were the same")
+		loads = append(loads, "one file does not record the whole load: check that the loads were the same")
 	}
 	d.Warnings = printable(slices.Concat(loads, machineWarnings(a, b), ownWarnings("A", a), ownWarnings("B", b)))
 	return d

@@ -55,7 +55,7 @@ func Merge(files []File) ([]*load.Result, error) {
 		}
 		_ = m.Judge() // The failures are also in the result.
 		if slices.ContainsFunc(parts, page.ThresholdsUnknown) {
-			m.MergeNotes = append(m.MergeNotes, "warning: a file comes from release 0.1, which does not record whether the workload met "+
+			m.MergeNotes = append(m.MergeNotes, "warning: a file does not record whether the workload met "+
 				"its thresholds; check the exit code of each generator")
 			if m.Verdict == load.VerdictPassed {
 				m.Verdict = ""
@@ -70,7 +70,7 @@ func Merge(files []File) ([]*load.Result, error) {
 // failures, such as a generator that received no reply.
 func addOutcome(m *load.Result, r load.Result, file string) {
 	suffix := " (in " + file + ")"
-	_ = r.Judge() // Earlier releases record no failures.
+	_ = r.Judge() // A saved file may lack its failures.
 	for _, text := range r.Failures {
 		m.Failures = append(m.Failures, text+suffix)
 	}
@@ -137,9 +137,9 @@ func combine(parts []*load.Result) *load.Result {
 		note("the generators used different windows; the largest is shown")
 	}
 	if slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Definition != m.Definition }) {
-		note("warning: a file comes from release 0.1, which does not record the whole load; check that the loads were the same")
+		note("warning: a file does not record the whole load; check that the loads were the same")
 	}
-	if !slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Conclusion == nil }) { // the files of 0.5 have no traffic either
+	if !slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Conclusion == nil }) { // a file without one has no traffic either
 		for _, r := range parts {
 			m.SentPerSecond += r.SentPerSecond * r.Seconds / cmp.Or(m.Seconds, 1)
 			m.ReceivedPerSecond += r.ReceivedPerSecond * r.Seconds / cmp.Or(m.Seconds, 1)
@@ -147,7 +147,7 @@ func combine(parts []*load.Result) *load.Result {
 		m.Conclusion = load.ConclusionOf(parts)
 		m.Conclusion.Evidence += " This describes the first generator that failed, or else the slowest."
 	} else if load.ConclusionOf(parts) != nil {
-		note("a file comes from release 0.5 or earlier, so the total has neither a conclusion nor bytes per second")
+		note("a file has no conclusion, so the total has neither a conclusion nor bytes per second")
 	}
 	m.Series = mergeSeries(parts, total)
 	addUsage(m, parts)

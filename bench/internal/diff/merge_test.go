@@ -89,7 +89,7 @@ func TestPartialOverlapDoesNotOverstateThroughput(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	for want, change := range map[string]func(*load.Result){
 		"contain the same run":        func(b *load.Result) { b.Origins[0].ID = "a" },
-		"early 0.1 build":             func(b *load.Result) { b.Origins = nil },
+		"no latency histograms":       func(b *load.Result) { b.Origins = nil },
 		"not the same load (scenario": func(b *load.Result) { b.Scenario = "read" },
 		"value size: 0 and 5":         func(b *load.Result) { b.ValueBytes = 5 },
 		"b.json began 50s after":      func(b *load.Result) { b.Origins[0].From = time.Unix(1e9+60, 0) },

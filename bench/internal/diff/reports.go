@@ -40,7 +40,7 @@ func (r *Run) addComparison(c *compare.Comparison) {
 			r.warnOfErrors(s.Subject+": "+s.Measure, s.Result)
 		}
 		unpaced := *s.Result
-		unpaced.Threads = 0 // They follow from the CPUs, and were always 1 up to 0.4.
+		unpaced.Threads = 0 // They follow from the CPUs.
 		unpaced.Rate = 0    // The rate of an open loop follows from the throughput measured in the same round.
 		if unpaced.OpenLoop != nil && unpaced.OpenLoop.AutoWindow {
 			unpaced.Window = 0
@@ -68,8 +68,8 @@ func (r *Run) addComparison(c *compare.Comparison) {
 	}
 }
 
-// addKillLoad records the load during the leader kills and freezes. Earlier releases record only the times of kills, and had one client on
-// each member.
+// addKillLoad records the load during the leader kills and freezes. A file that has only the times of kills comes from a run with one
+// client on each member.
 func (r *Run) addKillLoad(c *compare.Comparison) {
 	const scope = "leader kills"
 	if len(c.Kills) > 0 {

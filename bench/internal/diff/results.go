@@ -41,9 +41,9 @@ func (r *Run) addResults(results []*load.Result) {
 		r.warnOfErrors(group, result)
 		r.addOutcome(result.Outcome)
 		result.Workload = page.Workload(result)
-		_ = result.Judge() // Earlier releases record no verdict. The failures are also in the outcome.
+		_ = result.Judge() // A saved file may lack the verdict. The failures are also in the outcome.
 		r.addOutcome(result.Outcome)
-		if !result.Disturbed && result.ForeignCores > machine.MaxCores { // Earlier releases do not record warnings.
+		if !result.Disturbed && result.ForeignCores > machine.MaxCores { // A saved file may lack the warning.
 			r.warn("%s was disturbed: other programs used %.2f CPU cores; repeat the run", group, result.ForeignCores)
 		}
 		for _, text := range result.Warnings {

@@ -14,7 +14,7 @@ import (
 
 // ErrForeign reports that a node which a benchmark needs belongs to someone else.
 var ErrForeign = errors.New("exists and is not recognizable as a benchmark's node, so it was left unchanged; choose another --root, " +
-	"or use `deleteall` in `troupe cli` if a benchmark of release 0.1 has left it")
+	"or use `deleteall` in `troupe cli` if a benchmark has left it without a marker")
 
 // maxRaces limits how often a step is repeated because a concurrent benchmark has changed the same nodes.
 const maxRaces = 100

@@ -8,5 +8,5 @@
 //   - A node of a load has a generated name and a self-describing value (package keyspace).
 //   - A node whose data is too short for that, or is dictated by a recording, has the ACL entry [Tag].
 //
-// Version 0.1 left its directories without data; see unmarked.go.
+// old_formats.go recognizes the directories that have no marker.
 package owned

@@ -17,7 +17,7 @@ const (
 	byMarker
 	byValue
 	byTag
-	byContents // see unmarked.go
+	byContents // see old_formats.go
 )
 
 type node struct {

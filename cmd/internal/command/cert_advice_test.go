@@ -67,7 +67,7 @@ func TestCertAdvice(t *testing.T) {
 	const settings = "admin/ensemble.json"
 	files[settings] = strings.Replace(files[settings], "records_issued", "unknown", 1)
 	restoreFiles(t, dir, files, settings)
-	expect("revoke app", "release 0.2", true)
+	expect("revoke app", "no record of its first", true)
 
 	runCert(t, dir, "init zk4 --replace zk3")
 	expect("renew", "warning", false)
@@ -87,5 +87,5 @@ func TestCertAdvice(t *testing.T) {
 	expect("rotate-ca issue", "zk2 has no truststores", true)
 	expect("rotate-ca trust", "run: troupe cert rotate-ca finish", true)
 	expect("rotate-ca finish", "zk2 has no truststores", true)
-	expect("revoke app", "release 0.2", false)
+	expect("revoke app", "no record of its first", false)
 }

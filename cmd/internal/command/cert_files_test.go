@@ -134,7 +134,7 @@ func TestPKCS12FilesSuitOlderJava(t *testing.T) {
 	}
 }
 
-// Release 0.3 wrote one CRL for each certificate, into every member-ca.pem.
+// A directory may have one CRL for each certificate, in every member-ca.pem.
 func TestSeparateCRLsAreMerged(t *testing.T) {
 	dir := cmdtest.MemoryDir(t)
 	first := runCert(t, dir, "init a b c d e")

@@ -79,7 +79,7 @@ func TestInitKeepsTheBackupKey(t *testing.T) {
 	provisionIn(t, dir, "init d --add --encrypt-backups --out DIR", 2, "accepts only --out")
 	provisionIn(t, dir, "init --encrypt-backups --open-root --out DIR", 2, "accepts only --out")
 
-	t.Log("release 0.6 drops the field from the settings")
+	t.Log("the settings lack the field")
 	stored := strings.Replace(provisionedFiles(t, dir)["admin/ensemble.json"], "encrypt_backups", "unknown", 1)
 	removeProvisioned(t, dir, "admin/ensemble.json")
 	appendToHosts(t, dir, "ensemble.json", stored, "admin")

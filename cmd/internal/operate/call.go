@@ -9,16 +9,13 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
-	"strings"
 
-	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // Request is a request to a route that never responds with the status 404.
 type Request struct {
-	Feature      string // names the route's function in the error for a member that lacks it
+	Feature      string // names the route's function in the error for a server that lacks it
 	Method, Path string
 	Query        url.Values
 	Body         []byte // may be nil
@@ -35,30 +32,19 @@ func Do[T any](ctx context.Context, o adminport.Options, r Request) (result T, e
 	return result, err
 }
 
-// send sends a request to the first member that responds. It skips the client ports of members that run an earlier release.
+// send sends a request to the first member that responds.
 func send(ctx context.Context, o adminport.Options, r Request) (*http.Response, error) {
 	port, err := adminport.Find(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	for {
-		var reader io.Reader
-		if r.Body != nil {
-			reader = bytes.NewReader(r.Body)
-		}
-		response, err := port.Do(ctx, r.Method, r.Path, r.Query, reader)
-		if e := (*adminport.Error)(nil); !errors.As(err, &e) || e.Status != http.StatusNotFound {
-			return response, err
-		}
-		unsupported := fmt.Errorf("%s does not support %s: if it runs 0.2 or earlier, upgrade it or name an upgraded member", port, r.Feature)
-		servers, _, err := client.ParseServers(o.Servers)
-		i := slices.Index(servers, port.String())
-		if err != nil || i < 0 {
-			return nil, unsupported
-		}
-		o.Servers = strings.Join(slices.Delete(servers, i, i+1), ",")
-		if port, err = adminport.FindClientPort(ctx, o); err != nil {
-			return nil, unsupported
-		}
+	var body io.Reader
+	if r.Body != nil {
+		body = bytes.NewReader(r.Body)
 	}
+	response, err := port.Do(ctx, r.Method, r.Path, r.Query, body)
+	if e, ok := errors.AsType[*adminport.Error](err); ok && e.Status == http.StatusNotFound {
+		return nil, fmt.Errorf("%s does not support %s: check that it is a Troupe server", port, r.Feature)
+	}
+	return response, err
 }

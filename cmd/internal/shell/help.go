@@ -94,7 +94,7 @@ func (s *Shell) versionCommand() *commands.Command {
 var (
 	// otherNames are names that some commands have besides their own.
 	otherNames = map[string]string{"exit": "quit", "addAuth": "addauth"}
-	// formerNames are verbs of older versions of zkCli and of habit, with what does the work now.
+	// formerNames are verbs that zkCli has dropped or that users try by habit, with what does the work now.
 	formerNames = map[string]string{
 		"rm": "use delete for one node or deleteall for a subtree", "rmr": "use deleteall to delete a subtree",
 		"ls2": "use ls -s to also print the Stat", "mkdir": "use create to create a node", "cat": "use get to print a node's data",

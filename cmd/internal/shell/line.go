@@ -124,8 +124,8 @@ func (s *splitter) add(line string) {
 	}
 }
 
-// endsAtBackslash tells whether the line has what can be read in two ways: a quote behind a backslash. A backslash was no escape in
-// earlier versions, nor is it in zkCli, and "C:\" must go on to be what it was.
+// endsAtBackslash tells whether the line has what can be read in two ways: a quote behind a backslash. A backslash is no escape in
+// zkCli, so "C:\" must keep its meaning.
 func endsAtBackslash(line string) bool {
 	return strings.Contains(line, `\"`) || strings.Contains(line, `\'`)
 }

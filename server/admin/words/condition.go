@@ -9,7 +9,7 @@ import (
 )
 
 // Condition holds the facts about a server that decide whether a quorum can rely on it, and that its leader cannot observe. Status and the
-// probes share it. The zero value, which also stands for a member of an earlier release, means that no problem is known.
+// probes share it. The zero value means that no problem is known.
 type Condition struct {
 	// DiskWaitSeconds is the age of the oldest disk operation in progress that serving depends on.
 	DiskWaitSeconds int64 `json:"disk_wait_seconds"`

@@ -74,19 +74,3 @@ func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 		return rejected
 	})
 }
-
-// confirmEarlierRelease runs the quorum round that a leader of an earlier release omits. If this server has followed that leader
-// without interruption since the view was obtained, and a sync succeeds now, then the leader had not been deposed when it wrote the
-// snapshot.
-func (s *Service) confirmEarlierRelease(ctx context.Context, view *actors.View) error {
-	if s.o.Sync == nil {
-		return unconfirmed("the leader runs an early 0.1 build")
-	}
-	return s.withConfirmTimeout(ctx, func(ctx context.Context) error {
-		err := s.o.Sync(ctx)
-		if err == nil && !s.stillServes(view) {
-			return errPipelineRestarted
-		}
-		return err
-	})
-}

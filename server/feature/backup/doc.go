@@ -6,8 +6,8 @@
 // started. The only exception is TakeIncomplete, which marks its backup as possibly incomplete.
 //
 // The confirmation is a heartbeat round, as for a sync (zab.ConfirmLeadership), and the snapshot waits until the tree has applied
-// everything that was committed at that point. The round uses no session, because opening a session is a write. An early 0.1 leader skips
-// the round, so the member that requested the backup runs a sync afterwards. Without a quorum, a backup is taken only on explicit request.
+// everything that was committed at that point. The round uses no session, because opening a session is a write. Without a quorum, a backup
+// is taken only on explicit request.
 //
 // The package also saves backups on a schedule, verifies and repairs the backup directory, and records the server's timelines.
 package backup

@@ -11,7 +11,7 @@ import (
 )
 
 // shareDirectories lets members with other user ids add and remove archived logs, if their group may write to the backup directory. It
-// also covers directories that an earlier release has created. Only the owner of a directory can do that, so every member tries.
+// also covers directories that lack the group's permission. Only the owner of a directory can do that, so every member tries.
 func (s *Schedule) shareDirectories() {
 	if bucket.IsURL(s.o.Dir) {
 		return

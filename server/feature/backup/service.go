@@ -37,9 +37,6 @@ type Options struct {
 	Store *persistence.Store // if nil, backups record no ensemble id and no timeline
 	FS    disk.FS            // the file system of Store
 	Clock engine.Clock       // nil means the system clock
-	// Sync opens a session on this server and syncs. It is used to confirm backups from a leader of an earlier release. If Sync is nil,
-	// such backups are rejected.
-	Sync func(ctx context.Context) error
 }
 
 // Service creates backups. It is safe for concurrent use.
@@ -71,8 +68,7 @@ type Stream struct {
 	Bytes int64 // size of the whole file
 	body  io.Closer
 
-	cancel    *context.CancelFunc // may be nil; the pointer keeps Stream comparable
-	confirmed bool                // the leader ran a quorum round
+	cancel *context.CancelFunc // may be nil; the pointer keeps Stream comparable
 }
 
 // Close discards the unread data.
@@ -127,15 +123,11 @@ func (s *Service) take(ctx context.Context, o takeRequest) (*Stream, error) {
 	if !ok {
 		return nil, ErrNoLeader
 	}
-	view := s.o.View()
 	answer, err := s.o.Members.Call(ctx, leader, callName, o, nil)
 	if err != nil {
 		return nil, err
 	}
 	stream, err := open(answer)
-	if err == nil && !stream.confirmed {
-		err = s.confirmEarlierRelease(ctx, view)
-	}
 	if err != nil {
 		_ = answer.Close()
 		return nil, err
@@ -146,7 +138,7 @@ func (s *Service) take(ctx context.Context, o takeRequest) (*Stream, error) {
 // preamble is a line of JSON that precedes the file. It carries values that are known only after the snapshot is written.
 type preamble struct {
 	Bytes     int64 `json:"bytes"`
-	Confirmed bool  `json:"confirmed,omitempty"` // set after a quorum round, which earlier releases do not run
+	Confirmed bool  `json:"confirmed,omitempty"` // always true; without it, a member of 0.7 repeats the quorum round
 }
 
 // open reads the preamble and the file header from the leader's response.
@@ -166,7 +158,7 @@ func open(answer io.ReadCloser) (*Stream, error) {
 		return nil, err
 	}
 	return &Stream{
-		Reader: &counted{io.MultiReader(&head, in), begin.Bytes}, Info: info, Bytes: begin.Bytes, body: answer, confirmed: begin.Confirmed,
+		Reader: &counted{io.MultiReader(&head, in), begin.Bytes}, Info: info, Bytes: begin.Bytes, body: answer,
 	}, nil
 }
 

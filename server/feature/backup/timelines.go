@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors"
@@ -57,11 +56,7 @@ func (s *Service) leaderTimelines(ctx context.Context, view *actors.View) ([]fil
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer s.o.Clock.After(trackTimeout, cancel).Stop()
-	timelines, err := members.Ask[[]file.Timeline](ctx, s.o.Members, leader, callTimelines, nil)
-	if errors.Is(err, members.ErrEarlierRelease) {
-		return nil, nil
-	}
-	return timelines, err
+	return members.Ask[[]file.Timeline](ctx, s.o.Members, leader, callTimelines, nil)
 }
 
 func (s *Service) serveTimelines(context.Context, struct{}) ([]file.Timeline, error) {

@@ -60,7 +60,7 @@ type Client struct {
 	LastOp      string            `json:"last_op"` // empty before the first request
 	LastMs      int64             `json:"last_ms"`
 	Now         Rates             `json:"now"`
-	UnreadBytes int64             `json:"unread_bytes,omitempty"` // output that waits for a full socket; 0 on release 0.6
+	UnreadBytes int64             `json:"unread_bytes,omitempty"` // output that waits for a full socket
 	UnreadMs    int64             `json:"unread_ms,omitempty"`    // how long the client has taken none; 0 below a second
 	Limited     bool              `json:"limited,omitempty"`      // requests wait for an operator's limit, which the latencies omit
 

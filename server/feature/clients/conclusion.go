@@ -71,9 +71,6 @@ func (s *SessionStory) conclude(v *Evidence, last *Event) {
 	case (outage || last.has(messages.EndNotServing)) && last.Member != 0:
 		s.say("The client did not resume the session in time. If other members were available, check that it lists and can reach them.")
 	case outage, gaps, refused >= 0, last.Held, last.Pinging, last.Unread:
-	case open && slices.ContainsFunc(v.Reports, func(r Report) bool { return r.Member == last.Member && !r.SeesUnread }):
-		s.say("Look for a pause of the client's process, for a fault near it, or for a client that does not read, which release 0.6 on %s "+
-			"does not record.", text.Server(last.Member))
 	case open:
 		s.say("Look for a pause of the client's process, or for a fault of its machine or of the network near it.")
 	case byClient:
@@ -133,7 +130,7 @@ func outageText(kind engine.ClientEventKind, member messages.ServerID) string {
 func (s *SessionStory) reportGaps(v *Evidence, fromMs int64) bool {
 	before := len(s.Conclusion)
 	for _, id := range v.Absent {
-		s.say("%s is down, unreachable or older than 0.6, and the client may have been connected to it.", text.Server(id))
+		s.say("%s is down or unreachable, and the client may have been connected to it.", text.Server(id))
 	}
 	for _, r := range v.Reports {
 		if r.StartedMs > fromMs {

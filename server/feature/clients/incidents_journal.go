@@ -220,7 +220,7 @@ type Report struct {
 	Forgotten  int               `json:"forgotten"`
 	Records    []Record          `json:"records"`
 	Outages    []Event           `json:"outages"`
-	SeesUnread bool              `json:"sees_unread,omitempty"` // false for release 0.6, which never sets Event.Unread
+	SeesUnread bool              `json:"sees_unread,omitempty"` // always true; without it, a member of 0.7 doubts Event.Unread
 }
 
 // Report returns copies of the records of some sessions, and of all outages.

@@ -90,12 +90,6 @@ func (s *SessionStory) Author(atMs int64) (author *Event) {
 func (s *SessionStory) tell(v *Evidence) {
 	all := s.Evidence.Events
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Member, b.Member)) })
-	// Members keep copies of each other's events, and the copy of a member of release 0.6 lacks Unread.
-	for i := len(all) - 1; i > 0; i-- {
-		if all[i].Unread && all[i].AtMs == all[i-1].AtMs && all[i].repeats(&all[i-1]) {
-			all[i-1] = all[i]
-		}
-	}
 	all = slices.CompactFunc(all, func(a, b Event) bool { return a.AtMs == b.AtMs && a.repeats(&b) })
 	s.Evidence.Events = all
 	for i := range all {

@@ -136,12 +136,10 @@ func TestAuthorIsTheConnectionOfThatTime(t *testing.T) {
 
 func TestAClientThatDoesNotReadIsNotBlamedOnAPause(t *testing.T) {
 	for _, reason := range []messages.EndReason{messages.EndSessionEnded, messages.EndNetwork} {
-		copied := connection(reason, endedMs+1)
-		unread := copied
+		unread := connection(reason, endedMs+1)
 		unread.Unread = true
 		unread.Pinging = true
 		v := expiry(unread)
-		v.Reports[0].Records[0].Events = append(v.Reports[0].Records[0].Events, copied) // by a leader of release 0.6
 		s := v.Stories()[7]
 		got := strings.Join(s.Conclusion, " ")
 		for _, e := range s.Events {
@@ -149,13 +147,6 @@ func TestAClientThatDoesNotReadIsNotBlamedOnAPause(t *testing.T) {
 		}
 		if !strings.Contains(got, "stopped reading") || strings.Contains(got, "pause") || strings.Contains(got, "network") {
 			t.Errorf("%v: got %q", reason, got)
-		}
-	}
-	for _, sees := range []bool{false, true} {
-		v := expiry(connection(messages.EndSessionEnded, endedMs+1))
-		v.Reports[1].SeesUnread = sees
-		if got := strings.Join(v.Stories()[7].Conclusion, " "); strings.Contains(got, "does not read") == sees {
-			t.Errorf("the member records unread replies: %v; got %q", sees, got)
 		}
 	}
 }

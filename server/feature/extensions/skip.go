@@ -103,11 +103,7 @@ func (s skipper) forward(ctx context.Context, q request) (result, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	answer, err := members.Ask[result](ctx, s.env.Members, leader, skipCall, q)
-	if errors.Is(err, members.ErrEarlierRelease) {
-		return result{Refused: "the leader runs release 0.1: upgrade it, or use `troupe cli move-leader`"}, nil
-	}
-	return answer, err
+	return members.Ask[result](ctx, s.env.Members, leader, skipCall, q)
 }
 
 func (s skipper) serveCall(ctx context.Context, q request) (result, error) {

@@ -233,7 +233,8 @@ func (b *Bootstrap) chooseMember(round []Sighting) (d Decision, ok bool) {
 		} else if id != 0 {
 			known = s
 		}
-		if all = append(all, s.Address); s.Presence.Leader != 0 || s.Presence.Revision == 0 {
+		all = append(all, s.Address)
+		if s.Presence.Leader != 0 {
 			led = append(led, s.Address)
 		}
 	}

@@ -260,7 +260,7 @@ func TestNoBootstrapWithoutTheNumberOfVoters(t *testing.T) {
 }
 
 // Up to release 0.7, the first host without bootstrapExpect founds an ensemble alone, so no other server may found one meanwhile.
-func TestNoBootstrapWhileAnEarlierReleaseWouldFoundAlone(t *testing.T) {
+func TestNoBootstrapWhileThePreviousReleaseWouldFoundAlone(t *testing.T) {
 	for _, begins := range []bool{false, true} {
 		w := newModel(t, 2, 1, "zk1")
 		b := w.nodes[0].b

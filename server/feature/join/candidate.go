@@ -137,8 +137,6 @@ func (c *Candidate) enter(ctx context.Context, r Request, address, challenge str
 	response, err := ask[sealedAnswer](ctx, c.Calls, address, callEnter, request)
 	a, mismatch := unseal(t, kindAnswer, request.Seal.replyChallenge(), response.Answer, response.Seal)
 	switch {
-	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, finalf("the member at %s runs an early 0.1 build that does not support --join: upgrade all members first", address)
 	case err != nil:
 		return 0, m, err
 	case mismatch != "":
@@ -195,8 +193,6 @@ func exchange(ctx context.Context, calls *members.Calls, t token, own Presence, 
 	response, err := ask[sealedPresence](ctx, calls, address, callLook, sealedPresence{own, t.seal(kindQuery, challenge, own)})
 	p, mismatch := unseal(t, kindPresence, challenge, response.Presence, response.Seal)
 	switch {
-	case errors.Is(err, members.ErrEarlierRelease):
-		return Sighting{Address: address, Final: true, Problem: "runs an early 0.1 build that does not support --join: upgrade all members first"}
 	case err != nil:
 		return Sighting{Address: address, Problem: address + ":" + lastPart(err), closed: errors.Is(err, errcode.PortClosed)}
 	case mismatch != "":
@@ -251,7 +247,7 @@ func (c *Candidate) queryPort(ctx context.Context, host, port string, here bool)
 	s := c.query(ctx, address)
 	_, responded := c.responded.Load(address)
 	switch {
-	case s.Problem == "" || s.Final || s.wrongToken:
+	case s.Problem == "" || s.wrongToken:
 		c.responded.Store(address, true)
 		return s
 	case isOwn(clients):
@@ -293,10 +289,7 @@ func (c *Candidate) queryAsClient(ctx context.Context, address string, silent Si
 			continue
 		}
 		s := c.query(ctx, electionAddress(o))
-		if s.Final {
-			s.Problem = fmt.Sprintf("belongs to an ensemble whose server %d runs an early 0.1 build: upgrade all members first", o.ID)
-		}
-		if s.Final || s.wrongToken || isMember(s) {
+		if s.wrongToken || isMember(s) {
 			return s
 		}
 	}

@@ -50,7 +50,7 @@ func markOwners(list []Sighting, lookup func(name string) []string) {
 
 // otherFamilyResponds reports whether a silent address without a known owner is presumed to belong to a server that has responded. That
 // requires that the host's servers respond only in the other family, and that each such address can be that of a different server. It
-// covers translated addresses and earlier releases. A host with one server names a machine, which may have any number of addresses.
+// covers translated addresses. A host with one server names a machine, which may have any number of addresses.
 func otherFamilyResponds(round []Sighting, silent Sighting) bool {
 	unowned := 0
 	servers := map[uint64]bool{}

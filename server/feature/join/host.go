@@ -172,8 +172,6 @@ func (h *Host) toLeader(ctx context.Context, name string, request any, forwarded
 	}
 	a, err := members.Ask[Answer](ctx, h.Calls, s.Leader, name, request)
 	switch {
-	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, finalf("the leader, server %d, runs an early 0.1 build that does not support --join: upgrade all members first", s.Leader)
 	case err != nil:
 		return 0, m, retryablef("failed to contact the leader: %v", err)
 	case a.Problem != "":
@@ -221,7 +219,7 @@ func (h *Host) forwardEnter(ctx context.Context, r Request) (id messages.ServerI
 	sealed := sealedRequest{Request: r}
 	if leader := h.Status().Leader; h.Token != "" && leader != 0 && !forwarded {
 		p, err := members.Ask[Presence](ctx, h.Calls, leader, callLook, nil)
-		if err != nil && !errors.Is(err, members.ErrEarlierRelease) {
+		if err != nil {
 			return 0, m, retryablef("failed to contact the leader: %v", err)
 		}
 		sealed.Seal = token(h.Token).seal(kindRequest, p.Challenge, r)
@@ -284,8 +282,7 @@ func (h *Host) taken(ctx context.Context, r Request, s cluster.Status) map[messa
 		p, err := Look(asked, h.Calls, electionAddress(m))
 		cancel()
 		silent := err != nil || answeredByOther(m.ID, r, p)
-		taken[m.ID] = !silent && p.Process != r.Process || errors.Is(err, members.ErrEarlierRelease) ||
-			silent && r.Standing != Following && h.staysConnected(ctx, m.ID)
+		taken[m.ID] = (!silent && p.Process != r.Process) || (silent && r.Standing != Following && h.staysConnected(ctx, m.ID))
 	}
 	return taken
 }

@@ -105,17 +105,17 @@ func TestWhoIsRemoved(t *testing.T) {
 	for _, c := range []struct {
 		voters, observers int
 		inStep            []messages.ServerID
-		lost, leaves      messages.ServerID
+		lost              messages.ServerID
 	}{
 		{voters: 3, inStep: []messages.ServerID{1, 2, 3}},
-		{voters: 3, inStep: []messages.ServerID{1, 2}, leaves: 3}, // both remaining voters are needed either way
-		{voters: 3, inStep: []messages.ServerID{1}},               // no quorum is in sync, and no other member is available
-		{voters: 2, inStep: []messages.ServerID{1, 2}, leaves: 1},
+		{voters: 3, inStep: []messages.ServerID{1, 2}},
+		{voters: 3, inStep: []messages.ServerID{1}}, // no quorum is in sync, and no other member is available
+		{voters: 2, inStep: []messages.ServerID{1, 2}},
 		{voters: 1, inStep: []messages.ServerID{1}},
-		{voters: 4, inStep: []messages.ServerID{1, 2, 3}, lost: 4, leaves: 4},
+		{voters: 4, inStep: []messages.ServerID{1, 2, 3}, lost: 4},
 		{voters: 5, inStep: []messages.ServerID{1, 2, 3, 4}},
-		{voters: 5, inStep: []messages.ServerID{1, 2, 3}, lost: 4, leaves: 5},
-		{voters: 2, observers: 1, inStep: []messages.ServerID{1, 2}, lost: 3, leaves: 1},
+		{voters: 5, inStep: []messages.ServerID{1, 2, 3}, lost: 4},
+		{voters: 2, observers: 1, inStep: []messages.ServerID{1, 2}, lost: 3},
 	} {
 		var lines []string
 		away := map[messages.ServerID]int64{}
@@ -133,13 +133,6 @@ func TestWhoIsRemoved(t *testing.T) {
 		}
 		if got := Lost(m, isOneOf(c.inStep...), away, 11); got != 0 {
 			t.Errorf("%+v: server %d is lost too early", c, got)
-		}
-		inStep := isOneOf(c.inStep...)
-		if got, err := Leave(m, inStep, func(id messages.ServerID) bool { return !inStep(id) }, 1); got != c.leaves || err != nil {
-			t.Errorf("%+v: server %d leaves, %v", c, got, err)
-		}
-		if got, err := Leave(m, inStep, isOneOf(), 1); got != c.leaves && err == nil {
-			t.Errorf("%+v: server %d leaves while somebody is not in sync yet", c, got)
 		}
 	}
 }

@@ -1,8 +1,6 @@
 package join
 
 import (
-	"cmp"
-
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/errcode"
 )
@@ -21,7 +19,7 @@ type Presence struct {
 	Begins  bool              `json:"begins"`  // it has no ensemble and would bootstrap one; up to 0.7, even without bootstrapExpect
 	Members string            `json:"members"` // the current membership; empty while it has no ensemble
 
-	Revision int                 `json:"revision,omitempty"` // version of these calls; 0 for releases without the fields below
+	Revision int                 `json:"revision,omitempty"` // version of these calls, which release 0.7 requires
 	Ensemble messages.EnsembleID `json:"ensemble,omitempty"`
 	Leader   messages.ServerID   `json:"leader,omitempty"`   // 0 if it has no leader
 	Excluded bool                `json:"excluded,omitempty"` // its vote does not count
@@ -105,7 +103,7 @@ type Answer struct {
 
 // err returns the Problem as an error.
 func (a Answer) err() error {
-	return cmp.Or(a.Code, errcode.OfText(a.Problem)).Mark(problem{a.Problem, a.Final})
+	return a.Code.Mark(problem{a.Problem, a.Final})
 }
 
 // Departure requests the removal of one member. It is sent on behalf of an operator, or by a stopping server whose absence would break

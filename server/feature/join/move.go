@@ -19,8 +19,7 @@ import (
 // A moved directory cannot be distinguished from a copy, so the member never starts once it has seen another process with its id.
 //
 // The directory gets a new id, which fences a copy at the old address. It keeps its vote only if a quorum has responded and knows of no
-// replacement; under a leader it is admitted like any new directory. Version 0.1 discards the identity of a directory whose id has changed,
-// keeps the data, and treats the directory as new.
+// replacement; under a leader it is admitted like any new directory.
 type Move struct {
 	Process  uint64
 	Line     messages.Member     // this member's id and new addresses
@@ -123,7 +122,7 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 		if p.Leader == p.ID || p.Leader != 0 && d.enter == "" {
 			d.enter = s.Address
 		}
-		responds[p.ID] = p.Place != nil // an earlier release would never learn the new address
+		responds[p.ID] = p.Place != nil // otherwise it has not learned the new address
 		excluded[p.ID] = p.Excluded
 	}
 	if d.enter != "" {
@@ -150,7 +149,7 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 	case len(missing) == 0, (enough || m.Ordered) && now-m.began >= moveListenMs:
 		d.start = true
 	default:
-		d.waits = fmt.Sprintf("servers %v respond neither at the hosts in --join nor at their stored addresses, or run release 0.1: "+
+		d.waits = fmt.Sprintf("servers %v respond neither at the hosts in --join nor at their stored addresses: "+
 			"start them. If a majority is permanently lost, stop this server and run troupe recover with its data directory", missing)
 	}
 	return d

@@ -26,16 +26,15 @@ func TestMoveStep(t *testing.T) {
 		change func(second *Sighting)
 		want   string // "start", "enter", or a part of the reason to wait
 	}{
-		"a quorum":           {func(*Sighting) {}, "start"},
-		"a leader":           {func(s *Sighting) { s.Presence.Leader = 3 }, "enter"},
-		"no response":        {func(s *Sighting) { s.Presence = Presence{} }, "servers [2 3] respond neither"},
-		"another ensemble":   {func(s *Sighting) { s.Presence.Ensemble, s.Presence.Leader = 8, 2 }, "servers [2 3] respond neither"},
-		"an earlier release": {func(s *Sighting) { s.Presence.Place = nil }, "release 0.1"},
-		"a lost disk":        {func(s *Sighting) { s.Presence.Excluded = true }, "servers [3] respond neither"},
-		"another token":      {func(s *Sighting) { *s = Sighting{wrongToken: true, Problem: "different join token"} }, "different join token"},
-		"the original":       {func(s *Sighting) { s.Presence.ID = 1 }, "is a copy"},
-		"another copy":       {func(s *Sighting) { s.Presence.Place.Copy = true }, "is a copy"},
-		"a link":             {func(s *Sighting) { s.Presence.Place.Linked = []int{1} }, "still connected"},
+		"a quorum":         {func(*Sighting) {}, "start"},
+		"a leader":         {func(s *Sighting) { s.Presence.Leader = 3 }, "enter"},
+		"no response":      {func(s *Sighting) { s.Presence = Presence{} }, "servers [2 3] respond neither"},
+		"another ensemble": {func(s *Sighting) { s.Presence.Ensemble, s.Presence.Leader = 8, 2 }, "servers [2 3] respond neither"},
+		"a lost disk":      {func(s *Sighting) { s.Presence.Excluded = true }, "servers [3] respond neither"},
+		"another token":    {func(s *Sighting) { *s = Sighting{wrongToken: true, Problem: "different join token"} }, "different join token"},
+		"the original":     {func(s *Sighting) { s.Presence.ID = 1 }, "is a copy"},
+		"another copy":     {func(s *Sighting) { s.Presence.Place.Copy = true }, "is a copy"},
+		"a link":           {func(s *Sighting) { s.Presence.Place.Linked = []int{1} }, "still connected"},
 		"a replacement": {func(s *Sighting) {
 			s.Presence.Leader, s.Presence.Place.Entries = 2, []messages.RosterEntry{{Server: 1, Directory: 99, Version: 1}}
 		}, "was replaced"},

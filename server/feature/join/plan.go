@@ -252,37 +252,3 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 		final: !slices.ContainsFunc(unhealthy, func(id messages.ServerID) bool { return !absent(id) }),
 	}
 }
-
-// Leave predicts which member a leader of an early 0.1 build (one without Presence.Revision) would remove first when a server
-// departs. Members use the prediction to avoid forwarding a departure that would make such a leader remove a different member. Current
-// leaders use PlanLeave instead.
-//
-// If the remaining voters would have no quorum, Leave returns an absent voter or, if there is none, the departing server. It returns 0
-// if the remaining voters keep their quorum or if none of them is in sync. It returns an error while a voter is catching up.
-func Leave(m messages.Membership, inStep, absent func(messages.ServerID) bool, who messages.ServerID) (messages.ServerID, error) {
-	voters := m.Voters()
-	others := 0
-	var gone, late messages.ServerID
-	for _, id := range voters {
-		switch {
-		case id == who:
-		case absent(id):
-			gone = id
-		case inStep(id):
-			others++
-		default:
-			late = id
-		}
-	}
-	switch {
-	case len(m.Groups) > 0 || !slices.Contains(voters, who) || 2*others > len(voters):
-		return 0, nil
-	case late != 0:
-		return 0, retryablef("server %d is not in sync yet", late)
-	case others == 0:
-		return 0, nil
-	case gone != 0:
-		return gone, nil
-	}
-	return who, nil
-}

@@ -25,7 +25,7 @@ func (h *Host) survey(ctx context.Context) map[messages.ServerID]Presence {
 	defer cancel()
 	all := map[messages.ServerID]Presence{}
 	for _, a := range members.AskAll[Presence](ctx, h.Calls, callLook, nil) {
-		if a.Err == nil || errors.Is(a.Err, members.ErrEarlierRelease) {
+		if a.Err == nil {
 			all[a.ID] = a.Value
 		}
 	}
@@ -68,9 +68,7 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 	return d.ID, h.Status().Members, err
 }
 
-// forwardLeave forwards a departure to the leader. A leader of an early 0.1 build removes additional members to keep a quorum and
-// enforces no minimum number of voters. A departure is therefore forwarded to such a leader only if the outcome would be the same as
-// with this release.
+// forwardLeave forwards a departure to the leader.
 func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
 	forwarded := d.Passed
 	d.Passed = true
@@ -84,21 +82,8 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 		}
 		return d.ID, s.Members, nil
 	}
-	all := h.survey(ctx)
-	leader, answers := all[s.Leader]
-	if !answers || h.Status().Leader != s.Leader {
+	if _, answers := h.survey(ctx)[s.Leader]; !answers || h.Status().Leader != s.Leader {
 		return 0, m, retryablef("the leader, server %d, does not respond", s.Leader)
-	}
-	if leader.Revision == 0 {
-		there := func(id messages.ServerID) bool { _, ok := all[id]; return ok }
-		absent := func(id messages.ServerID) bool { return !there(id) }
-		if c, err := PlanLeave(d, s.Members, there, absent, h.BootstrapExpect); err != nil || c == nil {
-			return d.ID, s.Members, err
-		}
-		if gone, _ := Leave(s.Members, there, absent, d.ID); gone != 0 && gone != d.ID {
-			return 0, m, finalf("server %d was not removed: the leader runs an early 0.1 build, which would also remove server %d; start or "+
-				"remove the latter server first", d.ID, gone)
-		}
 	}
 	return h.toLeader(ctx, callLeave, d, false)
 }

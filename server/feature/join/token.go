@@ -23,7 +23,7 @@ import (
 //     replaced. A member that forwards the request seals it again for the leader.
 //  3. The answer is sealed for the request's HMAC.
 //
-// The seal is an additional JSON field, which earlier releases ignore.
+// The seal is an additional JSON field, which a server without a token ignores.
 
 // seal proves that the sender of a message has the join token.
 type seal struct {

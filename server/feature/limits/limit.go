@@ -35,7 +35,7 @@ type setting struct {
 	selector
 	Rate  float64 `json:"rate,omitempty"` // requests per second on each member
 	Block bool    `json:"block,omitempty"`
-	// KeepAlive is connection.Delay.KeepAlive. A member of an earlier release ignores it, and drops it when it changes the table.
+	// KeepAlive is connection.Delay.KeepAlive.
 	KeepAlive bool `json:"keep_alive,omitempty"`
 }
 

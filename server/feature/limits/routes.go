@@ -73,7 +73,7 @@ func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// errNoTable prevents the creation of an empty table, which would remain as an unreadable node after a rollback to 0.1.
+// errNoTable ends the removal of all limits without a write if there is no table.
 var errNoTable = errors.New("no limits are stored")
 
 func (s *store) write(ctx context.Context, address string, c *change) error {
@@ -103,9 +103,6 @@ func (s *store) write(ctx context.Context, address string, c *change) error {
 	if errors.Is(err, messages.ErrInvalidACL) && status.FollowsZooKeeper() {
 		return refusal{errors.New("this server follows ZooKeeper, which cannot store limits: they are available after `troupe takeover`")}
 	}
-	if errors.Is(err, messages.ErrInvalidACL) {
-		return refusal{errors.New("the leader runs release 0.1 and cannot store limits: upgrade it, or move the leadership")}
-	}
 	return err
 }
 
@@ -133,8 +130,6 @@ func (s *store) report(ctx context.Context, zxid messages.Zxid) report {
 	answers := members.AskAll[map[string]usage](ctx, s.env.Members, applyCall, uint64(zxid))
 	for _, a := range answers {
 		switch {
-		case errors.Is(a.Err, members.ErrEarlierRelease):
-			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d runs release 0.1 and does not enforce limits: upgrade it", a.ID))
 		case errors.Is(a.Err, context.DeadlineExceeded):
 			r.Warnings = append(r.Warnings,
 				fmt.Sprintf("server %d has not confirmed the limits within %v, and applies them when it is in sync", a.ID, memberTimeout))

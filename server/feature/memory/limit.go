@@ -3,7 +3,6 @@ package memory
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -104,14 +103,14 @@ func (m *Monitor) refresh(ctx context.Context, log *zerolog.Logger) {
 	}
 }
 
-// update records the members' responses. A member that runs an earlier release has no limit.
+// update records the members' responses. A member that does not respond keeps its last limit.
 func (m *Monitor) update(membership messages.Membership, responses []members.Answer[int64]) {
 	lowest, voters := m.own, map[messages.ServerID]int64{}
 	for _, r := range responses {
 		if member, ok := membership.Member(r.ID); !ok || member.Role != messages.Participant {
 			continue
 		}
-		if r.Err != nil && !errors.Is(r.Err, members.ErrEarlierRelease) {
+		if r.Err != nil {
 			r.Value = m.voters[r.ID]
 		}
 		voters[r.ID] = r.Value

@@ -27,7 +27,6 @@ func TestLowestLimitOfTheVoters(t *testing.T) {
 	}{
 		{"a smaller voter", members.Answer[int64]{ID: 2, Value: 500}, Limit{500, 2}},
 		{"it is unreachable", members.Answer[int64]{ID: 2, Err: context.DeadlineExceeded}, Limit{500, 2}},
-		{"it is downgraded", members.Answer[int64]{ID: 2, Err: members.ErrEarlierRelease}, Limit{900, 1}},
 		{"it has no limit", members.Answer[int64]{ID: 2}, Limit{900, 1}},
 		{"a server that is not a member", members.Answer[int64]{ID: 4, Value: 500}, Limit{900, 1}},
 	} {

@@ -111,7 +111,7 @@ func (w *electionWatch) check(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 		defer cancel()
 		for _, a := range members.AskAll[elections](ctx, w.env.Members, callElections, nil) {
-			known.merge(a.Value, w.env.Runtime.Clock.MonoUs()) // it is empty if the member is down or runs an earlier release
+			known.merge(a.Value, w.env.Runtime.Clock.MonoUs()) // it is empty if the member is down
 		}
 	}
 	maps.DeleteFunc(known, func(_ uint32, e election) bool { return now-e.Us >= electionWindow.Microseconds() })

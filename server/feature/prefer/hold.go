@@ -2,7 +2,6 @@ package prefer
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -65,8 +64,6 @@ func Request(ctx context.Context, calls *members.Calls, features []messages.Feat
 	for _, id := range slices.DeleteFunc(calls.IDs(), func(id messages.ServerID) bool { return id == leader || d == AfterPlan }) {
 		go func() { _, _ = members.Ask[struct{}](ctx, calls, id, callHold, d) }()
 	}
-	if _, err := members.Ask[struct{}](ctx, calls, leader, callHold, d); !errors.Is(err, members.ErrEarlierRelease) {
-		return err
-	}
-	return nil // an earlier release ignores leader.prefer
+	_, err := members.Ask[struct{}](ctx, calls, leader, callHold, d)
+	return err
 }

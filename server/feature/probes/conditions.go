@@ -2,7 +2,6 @@ package probes
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -45,7 +44,7 @@ func (p *Prober) conditions(ctx context.Context, ask map[messages.ServerID]bool,
 		}
 		all.Go(func() {
 			c, err := members.Ask[condition](ctx, p.env.Members, id, conditionCall, nil)
-			if err == nil || errors.Is(err, members.ErrEarlierRelease) {
+			if err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				found[id], stuck[id] = c.Condition, c.Stuck
@@ -54,31 +53,4 @@ func (p *Prober) conditions(ctx context.Context, ask map[messages.ServerID]bool,
 	}
 	all.Wait()
 	return found, stuck
-}
-
-// refine applies the members' conditions to the response of a leader that runs an earlier release. It never approves a stop that the
-// leader has refused.
-func (p *Prober) refine(ctx context.Context, s *Standing) *Standing {
-	own, _ := p.env.Ensemble()
-	if !own.Voter() && own.State == messages.Looking {
-		return s // its membership may be outdated, and the members may refuse its calls
-	}
-	inSync := map[messages.ServerID]bool{}
-	for _, m := range s.Members {
-		inSync[m.ID] = m.InStep
-	}
-	conditions, stuck := p.conditions(ctx, inSync)
-	for id := range stuck {
-		inSync[id] = !stuck[id]
-	}
-	refined, err := judge(own.Members, s.Leader, inSync, conditions)
-	if err != nil {
-		return s
-	}
-	for _, m := range refined.Members {
-		if x := s.member(m.ID); x != nil && x.SafeToStop {
-			*x = m
-		}
-	}
-	return s
 }

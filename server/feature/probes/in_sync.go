@@ -178,14 +178,8 @@ func (p *Prober) findStanding(ctx context.Context) (*Standing, error) {
 
 func (p *Prober) askLeader(ctx context.Context, leader messages.ServerID) (*Standing, error) {
 	s, err := members.Ask[*Standing](ctx, p.env.Members, leader, standingCall, nil)
-	switch {
-	case errors.Is(err, members.ErrEarlierRelease):
-		return nil, permanentError{fmt.Errorf("the leader, server %d, runs an early 0.1 build that cannot report which members are in sync: "+
-			"manually restart another member with this release and make it the leader (troupe cli move-leader ID)", leader)}
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("failed to get the sync state of the members from the leader, server %d: %w", leader, err)
-	case !s.ConditionsChecked:
-		return p.refine(ctx, s), nil
 	}
 	return s, nil
 }

@@ -17,7 +17,7 @@ type Standing struct {
 	Members []Member          `json:"members"`
 	// NoQuorum means that no quorum is in sync with the leader, which may therefore have been replaced.
 	NoQuorum bool `json:"no_quorum,omitempty"`
-	// ConditionsChecked is false if the leader runs an earlier release, which does not consider the members' disks and election links.
+	// ConditionsChecked is true in a leader's response. Without it, a member of 0.7 queries the members' conditions again.
 	ConditionsChecked bool `json:"conditions_checked,omitempty"`
 }
 

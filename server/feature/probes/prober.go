@@ -70,7 +70,7 @@ func (p *Prober) appliedZxid() (messages.Zxid, error) {
 // process is a member's report about itself.
 type process struct {
 	StartedMs int64             `json:"started_ms"` // Unix time
-	UptimeMs  int64             `json:"uptime_ms"`  // 0 if the member runs an early 0.1 build
+	UptimeMs  int64             `json:"uptime_ms"`
 	Release   string            `json:"release"`
 	Commit    string            `json:"commit"` // empty if the binary has no commit information
 	Leader    messages.ServerID `json:"leader"` // its leader (itself on the leader), or 0 if it has none

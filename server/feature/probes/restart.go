@@ -31,9 +31,7 @@ type Planned struct {
 	StartedMs int64  `json:"started_ms"` // Unix time; 0 if not reported
 	Release   string `json:"release"`    // empty if not reported
 	Commit    string `json:"commit"`
-	UptimeMs  int64  `json:"uptime_ms"` // 0 if it did not respond or its release does not report this
-	// EarlierRelease means that the member's release does not support these calls. It counts as ready if it is in sync.
-	EarlierRelease bool `json:"earlier_release"`
+	UptimeMs  int64  `json:"uptime_ms"` // 0 if it did not respond
 	// NotReady explains why the member is not ready or did not respond.
 	NotReady string `json:"not_ready,omitempty"`
 	// Stages is empty if the member is unready for another reason than leaderServes=no. A stage that is starting or down makes Ready false.
@@ -66,7 +64,7 @@ func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error
 	x := Planned{
 		Member: Member{ID: one.ID, Role: messages.Participant.String()}, Ready: one.Value.Ready, NotReady: one.Value.NotReady,
 		StartedMs: one.Value.StartedMs, UptimeMs: one.Value.UptimeMs, Release: one.Value.Release, Commit: one.Value.Commit,
-		EarlierRelease: errors.Is(one.Err, members.ErrEarlierRelease), Stages: one.Value.Stages,
+		Stages: one.Value.Stages,
 	}
 	if one.Err != nil {
 		x.NotReady = one.Err.Error()
@@ -88,7 +86,6 @@ func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error
 	case !listed:
 		x.SafeToStop = !s.NoQuorum // not a member, so no quorum depends on it
 	}
-	x.Ready = x.Ready || x.EarlierRelease && x.InStep
 	return x
 }
 
@@ -121,9 +118,6 @@ type restartRequest struct {
 // Restart asks a member to restart.
 func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) error {
 	_, err := members.Ask[process](ctx, p.env.Members, id, restartCall, restartRequest{Force: force})
-	if errors.Is(err, members.ErrEarlierRelease) {
-		return fmt.Errorf("%w: restart it manually, or use troupe roll --hook", err)
-	}
 	return err
 }
 

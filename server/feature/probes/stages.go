@@ -101,8 +101,8 @@ func (p *Prober) missingCodec(missing []custom.CodecRecord) error {
 // refusal returns an error if a codec is missing, or a stage is down and therefore refuses its operations on all paths. `total` reports
 // whether that leaves no request that this server can serve. The leader's hook points do not count: they affect all members' clients alike.
 func (p *Prober) refusal() (total bool, err error) {
-	// A codec that was recorded after this server's start is being rolled out: no leader waits for observers, and one of 0.3 does not wait
-	// for voters. Kubernetes may stop a rollout while old pods are not ready.
+	// A codec that was recorded after this server's start is being rolled out, because no leader waits for observers. Kubernetes may stop a
+	// rollout while old pods are not ready.
 	v := p.env.View()
 	err = p.missingCodec(extensions.MissingSinceStart(p.env))
 	for i := range p.env.Stages {

@@ -27,7 +27,7 @@ type conn struct {
 	Session messages.SessionID
 	Timeout time.Duration
 	Skip    string   // the reason why it must not be closed, or ""
-	Names   []string // the client's address and logins, as scheme:name; nil if the member runs release 0.6
+	Names   []string // the client's address and logins, as scheme:name
 	Owner   bool     // its session owns ephemeral nodes
 	returns int      // recent returns to a full member; only the leader knows them
 }

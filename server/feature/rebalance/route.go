@@ -36,7 +36,7 @@ func Start(env *words.Environment) (feature.Parts, error) {
 	running, stop := context.WithCancel(context.Background())
 	s := &service{env: env, running: running}
 	members.HandleJSON(env.Members, callMember, s.execute)
-	members.HandleJSON(env.Members, callStep, s.step)
+	members.HandleJSON(env.Members, callStep, s.step) // members of 0.7 make this call
 	members.HandleJSON(env.Members, callUserStep, s.step)
 	parameters := []string{"count", "ephemerals", "observers", "only_user", "skip_user"}
 	return feature.Parts{Stop: stop, Routes: []feature.Route{
@@ -79,12 +79,5 @@ func (s *service) askLeader(ctx context.Context, o options) (*plan, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxWait+5*callTimeout)
 	defer cancel()
-	if len(o.Only)+len(o.Omit) == 0 {
-		return members.Ask[*plan](ctx, s.env.Members, status.Leader, callStep, o)
-	}
-	p, err := members.Ask[*plan](ctx, s.env.Members, status.Leader, callUserStep, o) // release 0.6 would ignore the users in a callStep
-	if errors.Is(err, members.ErrEarlierRelease) {
-		err = errors.New("the leader runs release 0.6 or earlier, which cannot select users: upgrade it")
-	}
-	return p, err
+	return members.Ask[*plan](ctx, s.env.Members, status.Leader, callUserStep, o)
 }

@@ -51,11 +51,6 @@ func (b *AddressBook) AddReport(r *Report) {
 	for _, a := range r.Addresses {
 		b.add(a)
 	}
-	for _, s := range r.Servers { // an early 0.1 build reports nothing else
-		if host, _, err := net.SplitHostPort(s.Client); err == nil && !wildcard(host) {
-			b.add(Address{ID: s.ID, Client: s.Client})
-		}
-	}
 }
 
 // AddClients adds client addresses (host:port). An address is assigned to a member if that member is the only one on the host and its

@@ -3,7 +3,6 @@ package recovery
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/feature/recovery/recoverystep"
@@ -37,7 +36,7 @@ func Check(request Request, states []State, nowMs int64) (r Report, v recoveryst
 	v.Chosen = member(&states[0])
 	if request.Order == nil {
 		v.Chosen = member(d.best)
-		if short, _, _ := strings.Cut(r.Fingerprint(), fencedPrefix); request.Agreed != r.Fingerprint() && request.Agreed != short {
+		if request.Agreed != r.Fingerprint() {
 			v.Obstacle = ErrChanged
 		}
 	}
@@ -54,7 +53,7 @@ func (d *decision) needsFence(s *State, chosen messages.ServerID) bool {
 	return s != nil && s.Doubt != nil && s.Doubt.Reason != "" && s.ID != chosen && d.isMember(s) && !d.otherEnsemble(s)
 }
 
-// fencedPrefix precedes the ids of fenced members in a fingerprint. Commands of release 0.4 and earlier send only the part before them.
+// fencedPrefix precedes the ids of fenced members in a fingerprint.
 const fencedPrefix = "-fence"
 
 // Fingerprint identifies what the operator confirms: whose data is used, which servers stay, their last zxids, and which are fenced.

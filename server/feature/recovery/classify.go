@@ -35,7 +35,7 @@ func (d *decision) classify() {
 
 func (d *decision) classOf(s *State) class {
 	switch {
-	case s.earlier, s.partial:
+	case s.partial:
 		return classUnknown
 	case s.queryErr != nil:
 		return classSilent

@@ -72,7 +72,6 @@ func compare(states []State) (*decision, error) {
 	d := &decision{report: Report{Ensemble: id}}
 	for _, s := range states {
 		if !s.at.Former || !d.otherEnsemble(&s) { // an address that no member uses may have been reassigned
-			s.Doubt = s.Doubt.withFacts()
 			d.states = append(d.states, s)
 			d.written = d.written || s.Last != 0 && !d.otherEnsemble(&s)
 		}
@@ -155,7 +154,7 @@ func (d *decision) readMembers() error {
 func (d *decision) state(id messages.ServerID) (found *State) {
 	rank := func(s *State) int {
 		switch {
-		case s.earlier, s.partial, d.otherEnsemble(s):
+		case s.partial, d.otherEnsemble(s):
 			return 1
 		case s.queryErr != nil:
 			return 0

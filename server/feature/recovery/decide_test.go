@@ -49,7 +49,6 @@ func TestDecide(t *testing.T) {
 			dataOf: 1, missing: true},
 		{name: "there is a leader", states: of(5, 7, 9), change: func(s []State) { s[0].State, s[0].Leader = "follower", 4 },
 			obstacle: "server 4 is the ensemble's leader"},
-		{name: "an earlier release", states: of(5, 7), change: func(s []State) { s[3].earlier = true }, obstacle: "Server 4 runs an early"},
 		{name: "just lost its leader", states: of(5, 7, 9), change: func(s []State) { s[0].State = Leaving }, obstacle: "try again"},
 		{name: "no data", states: of(5, 7), change: func(s []State) { s[0].Abstains, s[0].Last = true, 0 },
 			obstacle: "None of the surviving servers"},

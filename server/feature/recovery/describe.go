@@ -30,8 +30,6 @@ func (d *decision) row(id messages.ServerID) Server {
 	s, r := d.state(id), Server{ID: id, State: Lost}
 	switch {
 	case s == nil:
-	case s.earlier:
-		r.State = Earlier
 	case s.queryErr != nil:
 		r.Error = s.queryErr.Error()
 	case s.unseen, s.partial:

@@ -30,8 +30,6 @@
 //   - A majority that cannot reach the survivors serves clients as a second ensemble, and nothing can prevent that. The survivors raise an
 //     alarm once they reach it. Clients that have seen the recovered ensemble refuse it, because its zxids are lower.
 //   - A survivor with a longer history than the chosen one is rejected, because the transactions that only it has would be truncated.
-//   - Under a leader that runs an early 0.1 build without "troupe recover", any server follows without a vote, and the transactions that
-//     only it had are truncated.
 //
 // A lost server that returns with an empty data directory becomes a member again (actors/prep/readmission.go), even if the emptied servers
 // have bootstrapped an ensemble that holds no nodes yet (cluster/zab/learner_recovery.go).

@@ -23,25 +23,6 @@ type Doubt struct {
 	Closed     bool          `json:"closed,omitempty"`     // no transaction follows Recorded
 	Unrecorded bool          `json:"unrecorded,omitempty"` // that record is lost
 	Unsynced   bool          `json:"unsynced,omitempty"`   // it has given up its vote until it has synchronized with a leader
-
-	// Release 0.4 sends and reads only this summary.
-	Usable  bool `json:"usable,omitempty"`  // the member can execute a recovery order
-	Blocked bool `json:"blocked,omitempty"` // its files are inaccessible, so its history is unknown
-	Whole   bool `json:"whole,omitempty"`   // it has lost no transaction
-}
-
-// withFacts returns d, which may be nil. If d has only the summary, it returns the closest facts instead.
-func (d *Doubt) withFacts() *Doubt {
-	switch {
-	case d == nil || d.Reason != "" || d.Unsynced:
-		return d
-	case *d == Doubt{Usable: true}:
-		return &Doubt{Unsynced: true}
-	case d.Usable && strings.HasPrefix(d.Cause, persistence.ErrLogMissing.Error()): // release 0.4 reports that only as text
-		return &Doubt{Cause: d.Cause, Reason: persistence.DoubtLogMissing}
-	}
-	summary := persistence.Doubt{Usable: d.Usable, Blocked: d.Blocked, Renewable: d.Whole}
-	return &Doubt{Cause: d.Cause, Reason: summary.Reason()}
 }
 
 func (d *Doubt) loads() bool { return d.Reason == "" || d.Reason.HistoryLoads() }
@@ -62,9 +43,9 @@ func (s *State) SetCandidacy(c *cluster.Candidacy, mayVote bool) {
 		s.Doubt = &Doubt{
 			Cause: d.Error(), Reason: d.Reason(), Recorded: d.Recorded, Closed: d.Closed, Unrecorded: d.Unrecorded, Unsynced: !mayVote,
 		}
-		s.Doubt.Usable, s.Doubt.Blocked, s.Doubt.Whole = s.Doubt.loads(), d.Reason().HidesFiles(), s.Doubt.complete()
 	case !mayVote:
-		s.Abstains, s.Doubt = true, &Doubt{Unsynced: true, Usable: true}
+		s.Abstains = true
+		s.Doubt = &Doubt{Unsynced: true}
 	case c.Abstains: // its data directory is not allowed to vote
 		s.Excluded = cmp.Or(s.Excluded, cluster.ExcludedNewDirectory)
 	}

@@ -25,8 +25,6 @@ func TestKnownLossMustBeAccepted(t *testing.T) {
 	laterEpoch[1].Current = 6
 	fenced := doubting(of(3, 3, 7, 7), persistence.DoubtLogMissing, 6)
 	doubting(fenced[1:], persistence.DoubtPromiseLost, 7)
-	released := doubting(of(3, 3, 7), persistence.DoubtLogShort, 0)
-	released[0].Doubt = &Doubt{Usable: true, Cause: persistence.ErrLogMissing.Error() + ": /logs"}
 	closed := doubting(of(3, 3, 7), persistence.DoubtLogMissing, 6)
 	closed[0].Doubt.Closed = true
 	for name, c := range map[string]struct {
@@ -39,7 +37,6 @@ func TestKnownLossMustBeAccepted(t *testing.T) {
 		"an unknown end":            {doubting(of(3, 3, 7), persistence.DoubtLogMissing, 0), "0x500000007..end"},
 		"an outdated record":        {doubting(of(3, 3, 7), persistence.DoubtLogMissing, 6), "0x500000007..end"},
 		"a member that is fenced":   {fenced, "0x500000007..end"},
-		"a member of 0.4":           {released, "0x500000007..end"},
 		"a closed log":              {closed, ""},
 		"only the record is lost":   {doubting(of(3, 3, 7), persistence.DoubtRecordLost, 0), ""},
 		"another server has it all": {doubting(of(3, 3, 9), persistence.DoubtLogShort, 9), ""},

@@ -99,13 +99,6 @@ func (d *decision) majorityObstacle() string {
 
 // dataObstacle explains why no server's data can be chosen, or returns "" if d.best can be used.
 func (d *decision) dataObstacle() string {
-	for i := range d.states {
-		if s := &d.states[i]; s.earlier && !s.at.Former {
-			return fmt.Sprintf("Server %d runs an early 0.1 build, which cannot report the state of its data: stop it, and start this release "+
-				"with its data",
-				s.ID)
-		}
-	}
 	if d.best == nil && slices.ContainsFunc(d.states, func(s State) bool { return s.Excluded == cluster.ExcludedDamaged }) {
 		return "No server can load the ensemble's data, but the damaged servers still have their files. Run troupe status for the errors, and " +
 			"follow \"No intact copy\" in troupe help disaster-recovery"

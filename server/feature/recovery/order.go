@@ -105,8 +105,7 @@ func (d *decision) givenUp(lost []string, own messages.Member) (lines []string) 
 	return lines
 }
 
-// givenUpBy returns the server lines of the members that a recovery mark records as abandoned. Marks from an early 0.1 build have
-// only the Lost field.
+// givenUpBy returns the server lines of the members that a recovery mark records as abandoned. A stored mark may lack GivenUp.
 func givenUpBy(mark *messages.RecoveryMark) []string {
 	if mark == nil {
 		return nil

@@ -16,8 +16,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata/outcomes.txt")
 
-// released makes a member abstain with the flags that release 0.4 sends.
-func released(last uint32, doubt Doubt) func(*State) {
+// abstaining makes a member abstain with a doubt.
+func abstaining(last uint32, doubt Doubt) func(*State) {
 	return func(s *State) { s.Abstains, s.Last, s.Doubt = true, messages.MakeZxid(5, last), &doubt }
 }
 
@@ -37,11 +37,11 @@ var memberKinds = []struct {
 	{"foreign", func(s *State) { s.Excluded = cluster.ExcludedOlderEnsemble }},
 	{"digest", func(s *State) { s.Excluded, s.Last = cluster.ExcludedDigest, s.Last+5 }},
 	{"standalone", func(s *State) { s.Standalone = &persistence.StandaloneRun{After: s.Last - 2, Epoch: 5} }},
-	{"unsynced", released(6, Doubt{Usable: true})},
-	{"promise", released(7, Doubt{Cause: "x", Usable: true, Whole: true})},
-	{"short", released(9, Doubt{Cause: "x", Usable: true})},
-	{"damaged", released(8, Doubt{Cause: "x"})},
-	{"blocked", released(3, Doubt{Cause: "x", Blocked: true})},
+	{"unsynced", abstaining(6, Doubt{Unsynced: true})},
+	{"promise", abstaining(7, Doubt{Cause: "x", Reason: persistence.DoubtPromiseLost})},
+	{"short", abstaining(9, Doubt{Cause: "x", Reason: persistence.DoubtLogShort})},
+	{"damaged", abstaining(8, Doubt{Cause: "x", Reason: persistence.DoubtHistoryDamaged})},
+	{"blocked", abstaining(3, Doubt{Cause: "x", Reason: persistence.DoubtInaccessible})},
 }
 
 const outcomesLegend = `# A row has the number of members and the kinds of servers 1 and 2. The columns are the kinds of server 3.

@@ -25,7 +25,6 @@ func TestLongerHistoryIsNotAlwaysChosen(t *testing.T) {
 		"no ensemble id":          {func(s *State) { s.Ensemble = 0 }, 2, Looking},
 		"a former address":        {func(s *State) { s.at.Former = true }, 2, Looking},
 		"a reassigned address":    {func(s *State) { s.Ensemble, s.at.Former = 2, true }, 1, Lost},
-		"a former early build":    {func(s *State) { s.earlier, s.at.Former = true, true }, 1, Earlier},
 		"an empty ensemble":       {func(s *State) { s.Ensemble, s.Last = 2, 0 }, 1, Foreign},
 		"an older ensemble":       {func(s *State) { s.Ensemble, s.Excluded = 2, older }, 1, Foreign},
 		"standalone data":         {func(s *State) { s.Excluded = cluster.ExcludedStandaloneData }, 1, Looking},

@@ -92,20 +92,9 @@ func (r *Report) Confirm(seen []State) {
 	}
 }
 
-// membership returns the members. A report from an early 0.1 build has only their ids and roles.
+// membership returns the members, or none if the report has no valid membership.
 func (r *Report) membership() messages.Membership {
-	m, err := messages.ParseMembership(r.Members)
-	if err == nil && len(m.Members) > 0 {
-		return m
-	}
-	for _, row := range r.Servers {
-		placeholder := messages.MemberAddress{Host: fmt.Sprint("server", row.ID), QuorumPort: 1, ElectionPort: 2}
-		one := messages.Member{ID: row.ID, Addresses: []messages.MemberAddress{placeholder}}
-		if row.Role == messages.Observer.String() {
-			one.Role = messages.Observer
-		}
-		m = m.With(one)
-	}
+	m, _ := messages.ParseMembership(r.Members)
 	return m
 }
 

@@ -36,7 +36,6 @@ const (
 	Stopped = "stopped" // its data directory was read or, if last_zxid is missing, the operator vouched for its data
 	Leaving = "leaving" // it has just stopped leading or following, and will start an election shortly
 	Lost    = "lost"    // it does not respond
-	Earlier = "earlier" // it runs an earlier release, which cannot report the state of its data
 	Running = "running" // it responds and has no leader, but its election port is unreachable, so its data is unknown
 	Foreign = "foreign" // its data belongs to another ensemble, or to a history that an earlier recovery abandoned
 )
@@ -92,7 +91,7 @@ type State struct {
 	Ordered  uint32                 `json:"ordered,omitempty"`  // the epoch of a stored order that it is about to run
 	// Standalone is nil unless its history ends with transactions that it committed standalone.
 	Standalone *persistence.StandaloneRun `json:"standalone,omitempty"`
-	// Doubt is set if it abstains, unless it runs release 0.3 or earlier.
+	// Doubt is set if it abstains.
 	Doubt *Doubt `json:"doubt,omitempty"`
 	// Asked marks a server that the operator specified. Its ensemble is the one to recover.
 	Asked bool `json:"-"`
@@ -101,7 +100,6 @@ type State struct {
 	partial  bool    // only the client or admin port responded; just State and, if it is serving, Last are known
 	queryErr error   // why it did not report its state
 	cause    string  // why its election port did not respond, if partial is set
-	earlier  bool    // it cannot report its state because it runs an earlier release
 	unseen   bool    // the operator vouches for its data
 	class    class   // set by decision.classify
 }

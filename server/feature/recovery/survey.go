@@ -14,7 +14,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/messages/srvr"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
@@ -92,8 +91,7 @@ func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Addres
 		refusing = &State{ID: a.ID, State: Running, partial: true, at: Address{ID: a.ID, Client: a.Election}}
 	}
 	others.Wait()
-	earlier := errors.Is(err, members.ErrEarlierRelease)
-	if found := cmp.Or(byClient, byAdmin, refusing); found != nil && (found.hasLeader() || !earlier) {
+	if found := cmp.Or(byClient, byAdmin, refusing); found != nil {
 		if byAdmin != nil {
 			found.ID = byAdmin.ID
 		}
@@ -102,7 +100,7 @@ func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Addres
 		}
 		return *found
 	}
-	return State{ID: a.ID, queryErr: err, earlier: earlier, at: a}
+	return State{ID: a.ID, queryErr: err, at: a}
 }
 
 // answeredAt returns the address at which a server responded, or "" if it was not queried over the network.
@@ -142,7 +140,7 @@ func parseSrvr(a Address, text string) *State {
 		s.State = mode
 	case a.Guessed, mode == "standalone": // it may be the querying server itself, or an unrelated one
 		return nil
-	case mode == "" && errcode.OfText(text) != errcode.NoLeader:
+	case mode == "" && !strings.Contains(text, "not currently serving"):
 		return nil
 	}
 	return s

@@ -151,7 +151,7 @@ func servesElsewhere(own cluster.Status, s *State) bool {
 	if s.Mark != nil {
 		return s.Mark.Epoch != own.Recovery.Epoch
 	}
-	return theirs.Version.Epoch() < own.Recovery.Epoch || !sharesServer(own.Members, theirs) // an early 0.1 build reports no mark
+	return theirs.Version.Epoch() < own.Recovery.Epoch || !sharesServer(own.Members, theirs) // it has no recovery in its history
 }
 
 func sharesServer(a, b messages.Membership) bool {

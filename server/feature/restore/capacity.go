@@ -29,7 +29,7 @@ type capacity struct {
 	Memory int64  `json:"memory"`
 }
 
-// serveCapacity reports this member's capacity. The argument is the size of the tree, which earlier releases do not send.
+// serveCapacity reports this member's capacity. The argument is the size of the tree.
 func (s *Service) serveCapacity(_ context.Context, r *members.Request, answer io.Writer) (err error) {
 	var need int64
 	if r.Read(&need) != nil || need == 0 || headroom.ForTree() < need {

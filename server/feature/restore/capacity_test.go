@@ -19,7 +19,7 @@ func TestCheckMembers(t *testing.T) {
 		{other: members.Answer[capacity]{Value: enough}},
 		{other: members.Answer[capacity]{Value: capacity{Dir: "/d", Disk: bytes, Memory: bytes}}, refusal: "/d on server 2 has"},
 		{other: members.Answer[capacity]{Value: capacity{Disk: enough.Disk, Memory: bytes - 1}}, refusal: "of memory available"},
-		{other: members.Answer[capacity]{Err: members.ErrEarlierRelease}, warning: "server 2 was not checked (it runs release 0.7 or earlier"},
+		{other: members.Answer[capacity]{Err: members.ErrUnknownCall}, warning: "server 2 was not checked (its release does not"},
 		{other: members.Answer[capacity]{Err: errors.New("connection refused")}, warning: "server 2 was not checked (connection refused)"},
 	} {
 		c.other.ID = 2

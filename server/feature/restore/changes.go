@@ -37,9 +37,8 @@ type Changes struct {
 	Sessions int       `json:"sessions_ending"`
 	Subtrees []Subtree `json:"subtrees"` // largest changes first; changes outside the listed subtrees are counted under "/"
 	// Users is empty if the leader, or the member that forwards its report, runs release 0.7 or earlier.
-	Users UserOrigin `json:"users,omitempty"`
-	// Details is nil if the leader, or the member that forwards its report, runs an earlier release.
-	Details *Details `json:"details,omitempty"`
+	Users   UserOrigin `json:"users,omitempty"`
+	Details *Details   `json:"details,omitempty"`
 }
 
 // maxSubtrees limits the list of subtrees to a readable length.

@@ -40,9 +40,6 @@ const spareBytes = 64 << 20
 // nodeBytes is the approximate size of a node in a snapshot, excluding its name and data.
 const nodeBytes = 64
 
-var errLongSequences = errors.New("the backup has sequence numbers above 2147483647, which early 0.1 builds cannot load, and not every " +
-	"member is known to run a newer one; upgrade and start all members first")
-
 func (s *Service) leads() bool {
 	v := s.o.View()
 	return v != nil && (v.Role == stage.RoleLeader || v.Role == stage.RoleStandalone)
@@ -158,9 +155,6 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 
 // check returns an error unless the members can hold the restored state. The warnings name the members that could not be checked.
 func (s *Service) check(ctx context.Context, from *source) (warnings []string, err error) {
-	if from.tree.HasExcessCreates() && !s.o.Keeper.Upgraded() {
-		return nil, problem(http.StatusConflict, errLongSequences)
-	}
 	bytes := int64(from.info.DataSize + nodeBytes*from.info.Nodes)
 	if err := s.checkFreeSpace(bytes + s.presentBytes()); err != nil {
 		return nil, err

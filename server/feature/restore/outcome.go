@@ -56,17 +56,11 @@ func (s *Service) serveRestored(ctx context.Context, zxid messages.Zxid) (bool, 
 	return restored, err
 }
 
-// AwaitsSessions reports whether an error from Restored, which may have crossed the network, means that the data has been restored but
-// the ensemble still refuses new sessions.
-func AwaitsSessions(err error) bool {
-	return errors.Is(err, errcode.AwaitsSessions) || (err != nil && errcode.OfText(err.Error()) == errcode.AwaitsSessions)
-}
-
 // resolve queries all members for the outcome of a restore whose leader has not reported it. The argument sum holds that leader's
 // reports.
 func (s *Service) resolve(ctx context.Context, sum *Report, cause error, onReport func(*Report)) (*Report, error) {
 	zxid, err := strconv.ParseUint(sum.Zxid, 0, 64)
-	if err != nil { // the leader did not get as far as to choose a zxid, or it runs an earlier release
+	if err != nil { // the leader did not get as far as to choose a zxid
 		return nil, cause
 	}
 	began, timeout := s.o.Clock.MonoUs(), outcomeTimeout
@@ -74,7 +68,7 @@ func (s *Service) resolve(ctx context.Context, sum *Report, cause error, onRepor
 		onReport(&Report{Heartbeats: true})
 		for _, a := range askAll[bool](ctx, s, callRestored, zxid) {
 			switch {
-			case AwaitsSessions(a.Err):
+			case errors.Is(a.Err, errcode.AwaitsSessions):
 				timeout = sessionsTimeout
 			case a.Err != nil:
 			case !a.Value:

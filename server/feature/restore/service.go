@@ -28,14 +28,14 @@ import (
 
 // Names of the calls between members.
 const (
-	// callRestore has a name that earlier releases do not know. Their leaders must not perform a restore, because they would revive old
+	// callRestore has a name that release 0.7 does not know. Its leader must not perform a restore, because it would revive old
 	// passwords and open private subtrees.
 	callRestore  = "restore.protected"
 	callRestored = "restored"
 	callCapacity = "restore.capacity"
 )
 
-// earlierRestoreCalls are the names under which members of earlier releases make callRestore.
+// earlierRestoreCalls are the names under which members of 0.7 make callRestore.
 var earlierRestoreCalls = []string{"restore", "supersede", "restore.keep-users"}
 
 // Options connect a Service to its server.
@@ -127,7 +127,7 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onRepo
 		switch err := in.Decode(report); {
 		case errors.Is(err, io.EOF) && last != nil && r.DryRun:
 			return last, nil
-		case errors.Is(err, members.ErrEarlierRelease):
+		case errors.Is(err, members.ErrUnknownCall):
 			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: the leader, %w; upgrade it, or transfer "+
 				"leadership to a member that runs this release", err))
 		case err != nil:

@@ -13,12 +13,11 @@ type Actors struct {
 	Members []int             `json:"members"` // the members that can be requested; empty on a standalone server
 	// Problem is a sentence that explains why the member's actors are unknown. If it is set, all later lists are empty.
 	Problem string `json:"problem,omitempty"`
-	Earlier bool   `json:"earlier,omitempty"` // the problem is that the member runs an earlier release
 
 	State State `json:"state"`
 	// WindowSeconds is the length of the period that the rates and shares cover.
 	WindowSeconds float64 `json:"window_seconds"`
-	// LatencyUs is the mean time from reading a request to replying, in that period. It is absent for an earlier release.
+	// LatencyUs is the mean time from reading a request to replying, in that period. It is absent if Problem is set.
 	LatencyUs *int64 `json:"latency_us,omitempty"`
 
 	Nodes      []ActorNode `json:"nodes"` // those on the path of requests come first, in the order in which a write passes them

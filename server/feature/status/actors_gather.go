@@ -70,11 +70,7 @@ func (c *Collector) actorsOf(ctx context.Context, member string, maxAge time.Dur
 	default:
 		a, err = members.Ask[*Actors](limited, c.env.Members, id, callActors, nil)
 	}
-	switch {
-	case errors.Is(err, members.ErrEarlierRelease):
-		a = UnknownActors(id, fmt.Sprintf("Server %d runs an early 0.1 build, which does not report its actors. Upgrade it to see them.", id))
-		a.Earlier = true
-	case err != nil || a == nil:
+	if err != nil || a == nil {
 		problem := members.Problem(cmp.Or(err, io.ErrUnexpectedEOF), actorsTimeout)
 		a = UnknownActors(id, fmt.Sprintf("Server %d did not report its actors: %s.", id, problem))
 	}

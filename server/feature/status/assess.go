@@ -26,7 +26,6 @@ type Answer struct {
 	ID      messages.ServerID
 	Facts   *Facts // nil if it did not respond
 	Problem string // why it did not respond
-	Earlier bool   // it runs a release that does not support the call
 	// Unjoined is true if the server at the member's address waits to join an ensemble, so the member has lost its data.
 	Unjoined bool
 	// Stopped is true if its machine refused the connection and its election link was closed or never up, so it is presumably not running.
@@ -167,8 +166,7 @@ func (a *assessment) ensemble() {
 func (f *Facts) established() bool { return f.Phase == zab.PhaseBroadcast.String() }
 
 // findLeader determines the leader. If two servers claim to be the leader, the one with the higher epoch wins, because it was elected
-// later. A leader that does not report its status, because it is unreachable or runs an earlier release, is known from the responses of
-// its learners.
+// later. A leader that is unreachable is known from the responses of its learners.
 func (a *assessment) findLeader() {
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts

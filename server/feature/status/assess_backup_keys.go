@@ -4,7 +4,7 @@ import "slices"
 
 // backupKeys checks that the leader encrypts its backups if any member would, and that every member can decrypt them.
 func (a *assessment) backupKeys() {
-	const remedy = "put all keys into one file, keep a copy of it elsewhere, and set it as backup.keyFile on all members; 0.6 ignores it"
+	const remedy = "put all keys into one file, keep a copy of it elsewhere, and set it as backup.keyFile on all members"
 	leader := a.leader
 	if leader == nil || !leader.Backup.Configured {
 		return

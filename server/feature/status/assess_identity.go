@@ -52,8 +52,7 @@ func (a *assessment) exclusion(m *Member) {
 	}
 }
 
-// rollCallSeconds is how long the voters may look for a leader before a roll call is no longer expected. A member of an earlier release
-// takes no part in one, and does not say so.
+// rollCallSeconds is how long the voters may look for a leader before a roll call is no longer expected.
 const rollCallSeconds = 10
 
 // asksForRecovery reports whether a voter has found that only a recovery can end its exclusion.
@@ -117,7 +116,7 @@ func (a *assessment) shrunken() {
 func (a *assessment) awaitsBootstrap() (met, expected int, waits bool) {
 	for _, id := range a.rule.Voters() {
 		answer := a.answers[id]
-		if answer.Earlier || answer.Facts != nil && !answer.Facts.AwaitsBootstrap {
+		if answer.Facts != nil && !answer.Facts.AwaitsBootstrap {
 			return 0, 0, false
 		}
 		if answer.Facts != nil {

@@ -17,18 +17,16 @@ type Keeper struct {
 // KeeperBlocker is a member that is not known to have keeper.compatible=true.
 type KeeperBlocker struct {
 	Server messages.ServerID `json:"server"`
-	Reason string            `json:"reason"` // not_seen, earlier_release or not_set
+	Reason string            `json:"reason"` // not_seen or not_set
 }
 
 const (
 	blockerNotSeen = "not_seen"
-	blockerEarlier = "earlier_release"
 	blockerNotSet  = "not_set"
 )
 
 var blockerTexts = map[string]string{
 	blockerNotSeen: "is not known to support them: start it with this release and keeper.compatible=true, or remove it from the ensemble",
-	blockerEarlier: "last ran an early 0.1 build: upgrade it and set keeper.compatible=true",
 	blockerNotSet:  "last ran without keeper.compatible=true: set the key and restart that server",
 }
 
@@ -47,8 +45,6 @@ func keeperBlockers(members []cluster.KeeperBlocker) []KeeperBlocker {
 		reason := blockerNotSet
 		if m.Features == 0 {
 			reason = blockerNotSeen
-		} else if m.Features&messages.FeatureKeeperRelease == 0 {
-			reason = blockerEarlier
 		}
 		list = append(list, KeeperBlocker{m.Server, reason})
 	}
@@ -63,9 +59,6 @@ func (a *assessment) keeperFlags() {
 			continue
 		}
 		for _, b := range f.Keeper.Blockers {
-			if own := a.answers[b.Server].Facts; own != nil && own.Keeper != nil {
-				continue // it has the setting, which a leader of an earlier release does not pass on
-			}
 			if text, known := blockerTexts[b.Reason]; known && !a.has(KeeperFlagsOff, b.Server) {
 				a.find(KeeperFlagsOff, Note, b.Server, "ClickHouse Keeper's feature flags are off because server %d %s", b.Server, text)
 			}

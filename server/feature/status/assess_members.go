@@ -12,12 +12,13 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/members"
 )
 
 // member returns a member's identity, state and lag.
 func (a *assessment) member(id messages.ServerID) Member {
 	answer := a.answers[id]
-	m := Member{ID: id, State: Unknown, Answered: answer.Facts != nil, Earlier: answer.Earlier, Problem: answer.Problem, Facts: answer.Facts}
+	m := Member{ID: id, State: Unknown, Answered: answer.Facts != nil, Problem: answer.Problem, Facts: answer.Facts}
 	line, isMember := a.members.Member(id)
 	if isMember {
 		m.Role, m.ClientAddress = line.Role.String(), line.AnyClient()
@@ -93,8 +94,6 @@ func (m *Member) name() string {
 // checkMember adds the findings for one member.
 func (a *assessment) checkMember(m *Member) {
 	switch {
-	case m.Earlier:
-		a.find(EarlierRelease, Note, m.ID, "%s runs an early 0.1 build that cannot report its status: upgrade it too", m.name())
 	case a.answers[m.ID].Unjoined:
 		a.advise(MemberExcluded, Degraded, m.ID, watchCommand, "%s does not vote: it has lost its data, and waits for a leader to admit its new "+
 			"data directory", m.name())
@@ -233,11 +232,13 @@ func versionOf(m messages.Membership) string {
 	return fmt.Sprintf("version %x (%s)", uint64(m.Version), strings.Join(ids, ", "))
 }
 
-// releases adds a finding if the members run different releases.
+// releases adds a finding for each member whose release is unsupported, and a note if the other members run different releases.
 func (a *assessment) releases() {
 	by := map[string][]string{}
 	for _, m := range a.Members {
-		if m.Facts != nil {
+		if m.Facts != nil && !members.Supported(m.Facts.Release) {
+			a.find(Releases, Degraded, m.ID, "%v", messages.UnsupportedRelease(m.ID, m.Facts.Release))
+		} else if m.Facts != nil {
 			release := strings.Join(strings.Fields(m.Facts.Release+" "+m.Facts.Commit+" "+m.Facts.Build), " ")
 			by[release] = append(by[release], strconv.Itoa(int(m.ID)))
 		}

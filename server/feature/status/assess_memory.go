@@ -43,8 +43,6 @@ func (a *assessment) memory() {
 	}
 	switch {
 	case fullest == nil:
-	case a.leader != nil && a.leader.TreeMemory == nil:
-		a.findMemory(fullest, "the leader runs an early 0.1 build, but an upgraded leader rejects writes that grow the tree at 100%")
 	case fullest.percent() >= 100:
 		a.findMemory(fullest, "writes that grow the tree are rejected, so delete nodes or raise maxTreeMemory")
 	default:

@@ -17,26 +17,20 @@ import (
 // queried server still counts if another member vouches for it (acknowledges). "Ok" requires that a failure would be survived, so a voter
 // counts only if it responds itself and has no known problem (reliable).
 
-// responds reports whether a member has responded, even if only to say that it runs an earlier release or waits to join.
+// responds reports whether a member has responded, even if only to say that it waits to join.
 func (a *assessment) responds(id messages.ServerID) bool {
 	answer := a.answers[id]
-	return answer.Facts != nil || answer.Earlier || answer.Unjoined
+	return answer.Facts != nil || answer.Unjoined
 }
 
-// inBroadcast reports whether a member responds and is in the broadcast phase with the current leader. For a member that runs an earlier
-// release, the leader's report is used. If the leader also runs an earlier release, the member counts too.
+// inBroadcast reports whether a member responds and is in the broadcast phase with the current leader.
 func (a *assessment) inBroadcast(id messages.ServerID) bool {
-	answer := a.answers[id]
-	l, known := a.learner(id)
-	switch f := answer.Facts; {
-	case a.Leader == 0 || a.outsider(id):
+	f := a.answers[id].Facts
+	if a.Leader == 0 || a.outsider(id) || f == nil {
 		return false
-	case f != nil:
-		return f.Leader == a.Leader && f.established() && (!known || l.Connected)
-	case answer.Earlier && id != a.Leader && a.leader != nil:
-		return l.Synced
 	}
-	return answer.Earlier
+	l, known := a.learner(id)
+	return f.Leader == a.Leader && f.established() && (!known || l.Connected)
 }
 
 // inSync reports whether a member is in the broadcast phase and its request pipeline responds.
@@ -83,8 +77,6 @@ func (a *assessment) voters() probes.Voters {
 	for id, answer := range a.answers {
 		if answer.Facts != nil {
 			v.Conditions[id] = answer.Facts.Condition
-		} else if answer.Earlier {
-			v.Conditions[id] = words.Condition{}
 		}
 	}
 	return v

@@ -14,7 +14,7 @@ import (
 // compareStages reports differences between the members in the stages that all of them must run alike: enforcing stages and durable
 // consumers. A member is compared only for the stages that run in a role that it can have.
 func (a *assessment) compareStages(ids []string) {
-	var all, unknown []*Member
+	var all []*Member
 	for i := range a.Members {
 		if m := &a.Members[i]; m.Facts != nil && m.Role != "" && !a.outsider(m.ID) {
 			all = append(all, m)
@@ -23,7 +23,6 @@ func (a *assessment) compareStages(ids []string) {
 	for _, id := range ids {
 		model := modelOf(all, id)
 		if model == nil {
-			unknown = append(unknown, soleHolders(all, id)...)
 			continue
 		}
 		var having, lacking []*Member
@@ -31,57 +30,26 @@ func (a *assessment) compareStages(ids []string) {
 			switch s := m.Facts.stage(id); {
 			case s != nil && (s.appliesTo(m) || model.appliesTo(m)):
 				having = append(having, m)
-			case !model.appliesTo(m):
-			case m.Facts.wouldList(model):
+			case model.appliesTo(m):
 				lacking = append(lacking, m)
-			default:
-				unknown = append(unknown, m)
 			}
 		}
 		if len(lacking) > 0 {
 			a.missingStage(model, having, lacking)
 		}
-		a.compareStage(id, slices.DeleteFunc(having, func(m *Member) bool { return m.Facts.StagesInferred }))
+		a.compareStage(id, having)
 	}
 	a.compareOrder(all)
-	if len(unknown) > 0 {
-		slices.SortFunc(unknown, func(x, y *Member) int { return cmp.Compare(x.ID, y.ID) })
-		a.find(StagesUnknown, Note, 0, "the stages of %s cannot be compared, because an early 0.1 build "+
-			"does not report all of them: finish the upgrade", servers(slices.Compact(unknown)))
-	}
 }
 
 // modelOf returns the stage with the given id from a member on which it matters, or nil if the members need not agree on it.
-func modelOf(all []*Member, id string) (model *Stage) {
+func modelOf(all []*Member, id string) *Stage {
 	for _, m := range all {
-		s := m.Facts.stage(id)
-		if s == nil || !s.Enforcing && !s.singleton() || !s.appliesTo(m) {
-			continue
-		}
-		if !m.Facts.StagesInferred {
+		if s := m.Facts.stage(id); s != nil && (s.Enforcing || s.singleton()) && s.appliesTo(m) {
 			return s
 		}
-		model = s
 	}
-	return model
-}
-
-// soleHolders returns the members that have a stage, if all of them run an earlier release and the stage's hook point is unknown.
-func soleHolders(all []*Member, id string) (holders []*Member) {
-	for _, m := range all {
-		if s := m.Facts.stage(id); s != nil && s.Place != "" {
-			return nil
-		} else if s != nil {
-			holders = append(holders, m)
-		}
-	}
-	return holders
-}
-
-// wouldList reports whether a stage's absence from f.Stages proves that the server lacks the stage. An earlier release shows a stage of
-// a custom build only after the stage has run.
-func (f *Facts) wouldList(s *Stage) bool {
-	return f.Stages != nil && (!f.StagesInferred || s.runsAs(f.State))
+	return nil
 }
 
 func (a *assessment) missingStage(s *Stage, having, lacking []*Member) {
@@ -154,7 +122,6 @@ func (a *assessment) compareStage(id string, having []*Member) {
 // compareOrder reports enforcing stages that run in a different order at one hook point. The first stage that rejects a request
 // determines the error, and later stages do not see that request.
 func (a *assessment) compareOrder(all []*Member) {
-	all = slices.DeleteFunc(slices.Clone(all), func(m *Member) bool { return m.Facts.StagesInferred })
 	order := func(m *Member, first, second string) string {
 		at := func(id string) int {
 			return slices.IndexFunc(m.Facts.Stages, func(s Stage) bool { return s.ID == id && s.Enforcing && s.appliesTo(m) })

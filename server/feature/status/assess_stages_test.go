@@ -1,8 +1,6 @@
 package status
 
 import (
-	"archive/tar"
-	"bytes"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -98,19 +96,6 @@ func TestStageDifferences(t *testing.T) {
 		"order across hook points": {func(w *world) { w.enable(rule, 1); w.enable(gate, 1, 2, 3, 4); w.enable(rule, 2, 3) }, "", ""},
 		"an unreachable member":    {func(w *world) { w.enable(gate, 1, 2, 3); w.gone(4) }, "degraded member_away 4", ""},
 		"builds":                   {func(w *world) { w.facts(2).Build = "example.com/x v2" }, "note releases_differ 0", "example.com/x v2: 2"},
-
-		"an older member": {func(w *world) { w.enable(rule, 2, 3); w.facts(1).Stages = nil }, "note stages_unknown 0", "server 1"},
-		"an older follower": {func(w *world) { w.enable(rule, 1, 2); w.facts(3).StagesInferred = true }, "note stages_unknown 0",
-			"server 3"},
-		"an older leader without the rule": {func(w *world) { w.enable(rule, 2, 3); w.facts(1).StagesInferred = true },
-			"degraded leader_lacks_stage 1", ""},
-		"a stage that only an older member has": {func(w *world) {
-			w.facts(1).Stages, w.facts(1).StagesInferred = []Stage{namedStage("rule")}, true
-		}, "note stages_unknown 0", "server 1"},
-		"an older leader with the rule": {func(w *world) {
-			w.enable(rule, 2, 3)
-			w.facts(1).Stages, w.facts(1).StagesInferred = []Stage{namedStage("rule")}, true
-		}, "", ""},
 	})
 }
 
@@ -149,27 +134,4 @@ func TestStageHealth(t *testing.T) {
 		"a recent gap":    {progress(Consumer{Gaps: 1, LastGap: new(noon.Add(-time.Minute))}), "degraded consumer_gap 1", "a note in 59 min"},
 		"an earlier gap":  {progress(Consumer{Gaps: 1, LastGap: new(noon.Add(-2 * time.Hour))}), "note consumer_gap 1", ""},
 	})
-}
-
-func TestStagesInBundle(t *testing.T) {
-	var part bytes.Buffer
-	files := tar.NewWriter(&part)
-	add := func(name, text string) {
-		if err := writeFile(files, name, "", noon, []byte(text)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	add("settings.txt", "tickTime=2000    # default\nstages=ratelimit,mine    # zoo.cfg:3\n")
-	if _, err := stagesInBundle(bytes.NewReader(part.Bytes())); err == nil {
-		t.Error("a bundle without metrics was accepted")
-	}
-	add("metrics.txt", "troupe_stage_up{stage=\"ratelimit\"} 1\ntroupe_stage_up{stage=\"hook\"} 0\n")
-	stages, err := stagesInBundle(&part)
-	var got []string
-	for _, s := range stages {
-		got = append(got, s.ID+" "+s.Place+" "+s.State)
-	}
-	if want := "ratelimit before-request up,mine  off,hook  failed"; err != nil || strings.Join(got, ",") != want {
-		t.Errorf("got %q, %v; want %q", got, err, want)
-	}
 }

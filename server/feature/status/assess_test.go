@@ -66,13 +66,6 @@ func (w *world) gone(ids ...messages.ServerID) {
 	}
 }
 
-// earlier makes members run an earlier release.
-func (w *world) earlier(ids ...messages.ServerID) {
-	for _, id := range ids {
-		w.answers[id] = &Answer{ID: id, Earlier: true, Problem: "it runs an earlier release"}
-	}
-}
-
 func (w *world) assess(t *testing.T) *Report {
 	t.Helper()
 	m, err := messages.ParseMembership(w.members)
@@ -184,10 +177,8 @@ func TestFindings(t *testing.T) {
 			f.ID, f.ClientAddress = 9, "zk9:2181"
 			w.answers[9] = &Answer{ID: 9, Facts: &f}
 		}, Degraded, "degraded no_member 9", "server 9 (zk9:2181) is not a member"},
-		{"an earlier release", three, func(w *world) { w.earlier(3) }, OK, "note earlier_release 3", "early 0.1 build"},
-		{"an earlier release that is gone", three, func(w *world) { w.gone(2); w.earlier(3) }, Degraded,
-			"degraded one_more_loss 0, degraded member_away 2, note earlier_release 3", "one more failure would stop writes"},
-		{"a leader of an earlier release", three, func(w *world) { w.earlier(1) }, OK, "note earlier_release 1", ""},
+		{"an unsupported release", three, func(w *world) { w.facts(3).Release = "0.6.0" }, Degraded, "degraded releases_differ 3",
+			"serves only together with 0.7 or later"},
 		{"half an upgrade", three, func(w *world) { w.facts(3).Release = "1.1" }, OK, "note releases_differ 0", "1.0: 1, 2; 1.1: 3"},
 		{"the leader's disk is full", three, func(w *world) { w.facts(1).LogFull = true }, Down, "down log_full 1", "df -h /data"},
 		{"a follower's disk is full", three, func(w *world) { w.facts(2).LogFull = true },

@@ -206,7 +206,7 @@ func (a *assessment) majorityGone() bool {
 	for _, answer := range a.answers {
 		f := answer.Facts
 		if f == nil {
-			if answer.Earlier || answer.RecentContact {
+			if answer.RecentContact {
 				return false
 			}
 			continue

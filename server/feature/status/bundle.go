@@ -54,7 +54,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 			}
 		}()
 	}
-	report := c.Redact(ctx, c.report(ctx, false)) // a second request for a member's part would disturb its CPU profile
+	report := c.Redact(ctx, c.Report(ctx))
 	b.add("status.json", "the status of all members, as printed by troupe status --json", document(report))
 	next := func() error {
 		err := errors.Join(b.err, b.tar.Flush(), zip.Flush())
@@ -155,9 +155,6 @@ func (b *bundle) member(p part) {
 		return
 	}
 	why := members.Problem(p.err, callTimeout)
-	if errors.Is(p.err, members.ErrEarlierRelease) {
-		why = "it runs an early 0.1 build that does not support bundles"
-	}
 	b.add(dir+"MISSING.txt", "some files are missing: "+why, []byte(why+"\n"))
 }
 

@@ -45,7 +45,6 @@ type Collector struct {
 	monitor     stageMonitor
 	monitorTask *feature.Task // nil on a standalone server
 	watchTask   *feature.Task
-	inferred    sync.Map // *inferredStages by server id
 
 	recorder     recorder
 	actorSamples actorSamples
@@ -298,10 +297,7 @@ func memoryBytes() int64 {
 }
 
 // Report queries all members and assesses their responses. See also Redact.
-func (c *Collector) Report(ctx context.Context) *Report { return c.report(ctx, true) }
-
-// report implements Report. See gather for inspect.
-func (c *Collector) report(ctx context.Context, inspect bool) *Report {
+func (c *Collector) Report(ctx context.Context) *Report {
 	q := Question{Now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
 	if s, ok := c.env.Ensemble(); ok {
 		q.Asked, q.Members = c.env.Members.Self(), s.Members
@@ -311,7 +307,7 @@ func (c *Collector) report(ctx context.Context, inspect bool) *Report {
 			q.Members = c.env.Config.Ensemble.Membership
 		}
 	}
-	answers := c.gather(ctx, c.env.Members.IDs(), inspect)
+	answers := c.gather(ctx, c.env.Members.IDs())
 	c.addSecurity(ctx, answers)
 	r := Assess(q, answers)
 	r.Findings = append(r.Findings, c.outliers()...) // notes come last and do not change the verdict

@@ -42,10 +42,7 @@ type Facts struct {
 	Build               string            `json:"build"`                 // the main module and its version; empty unless it is a custom build
 	UptimeSeconds       int64             `json:"uptime_seconds"`
 
-	Stages []Stage `json:"stages"` // in the configured order; null if unknown, because it runs an earlier release
-	// StagesInferred is true if it runs an earlier release, and Stages was derived from its settings and metrics. The list can then lack
-	// stages that run only on the leader.
-	StagesInferred bool `json:"stages_inferred,omitempty"`
+	Stages []Stage `json:"stages"` // in the configured order
 
 	State        State             `json:"state"`
 	StateSeconds int64             `json:"state_seconds"` // time in this state
@@ -90,7 +87,7 @@ type Facts struct {
 	Keeper    *Keeper    `json:"keeper,omitempty"` // absent unless it has keeper.compatible=true
 
 	PurgeOff   bool        `json:"purge_off,omitempty"` // it has autopurge.purgeInterval=0
-	TreeMemory *TreeMemory `json:"tree_memory"`         // null if it runs an earlier release
+	TreeMemory *TreeMemory `json:"tree_memory"`
 
 	Znodes              int64  `json:"znodes"`
 	DataBytes           int64  `json:"data_bytes"` // size of paths and data, as ZooKeeper counts it
@@ -108,7 +105,7 @@ type Facts struct {
 	FilesAllowed int64         `json:"files_allowed"`
 	Certificates []Certificate `json:"certificates"`
 	Backup       Backup        `json:"backup"`
-	Security     *Security     `json:"security"` // null if unknown, as when it runs an earlier release
+	Security     *Security     `json:"security"` // null if unknown
 
 	// BackupKeys identifies the keys in its backup.keyFile. The first one encrypts.
 	BackupKeys []string `json:"backup_keys,omitempty"`
@@ -117,11 +114,11 @@ type Facts struct {
 	LongestPauseMs int64 `json:"longest_pause_ms,omitempty"`
 
 	findings    []feature.Finding // of the server's features
-	history     *recovery.State   // nil unless it is looking for a leader, and runs a release after 0.4
-	clockOffset *time.Duration    // how far its clock is ahead of the queried server's; nil if it runs an earlier release
+	history     *recovery.State   // nil unless it is looking for a leader
+	clockOffset *time.Duration    // how far its clock is ahead of the queried server's; nil if unknown
 }
 
-// factsResponse is the response to callFacts. Earlier releases ignore the additional fields.
+// factsResponse is the response to callFacts.
 type factsResponse struct {
 	*Facts
 	Findings []feature.Finding `json:"feature_findings,omitempty"`
@@ -179,7 +176,7 @@ type Learner struct {
 	AwaySeconds int64             `json:"away_seconds"` // time since it was last connected
 	Silent      bool              `json:"silent"`       // it is connected, but has missed a heartbeat
 	DiskFull    bool              `json:"disk_full"`    // it logs no transactions because its disk is full
-	// Address is the host:port from which it is connected. It is empty if the leader runs an earlier release.
+	// Address is the host:port from which it is connected.
 	Address string `json:"address,omitempty"`
 	// MemberList has the lines that it requests, if they differ from the membership.
 	MemberList string `json:"member_list,omitempty"`
@@ -228,7 +225,7 @@ type Certificate struct {
 	Kind    string    `json:"kind"`
 	File    string    `json:"file"`
 	Ends    time.Time `json:"ends"`
-	// LifetimeSeconds is the validity period, to which the warnings are relative. It is 0 if the member runs an earlier release.
+	// LifetimeSeconds is the validity period, to which the warnings are relative.
 	LifetimeSeconds int64 `json:"lifetime_seconds,omitempty"`
 }
 

@@ -20,7 +20,6 @@ const (
 	memberList       = "member_list"
 	unlistedLearner  = "unlisted_learner"
 	Memberships      = "memberships_differ"
-	EarlierRelease   = "earlier_release"
 	Releases         = "releases_differ"
 	LogFull          = "log_full"
 	DiskLow          = "disk_low"
@@ -43,7 +42,6 @@ const (
 	StageFailed      = "stage_failed" // it has failed, is stuck, or keeps failing
 	StagesDiffer     = "stages_differ"
 	LeaderLacksStage = "leader_lacks_stage"
-	StagesUnknown    = "stages_unknown"
 	ConsumerFailing  = "consumer_failing"
 	ConsumerBehind   = "consumer_behind"
 	ConsumerGap      = "consumer_gap"

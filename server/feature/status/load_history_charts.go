@@ -32,8 +32,7 @@ type chartEvent struct {
 	Text   string            `json:"text"`
 }
 
-// Charts returns the last hour from this server's memory, without waiting for other members. Members that run an earlier release record
-// nothing, so only an upgraded leader's measurement of their lag is included.
+// Charts returns the last hour from this server's memory, without waiting for other members.
 func (c *Collector) Charts() *Charts {
 	c.recorder.watched.Store(true)
 	var records []record
@@ -75,7 +74,7 @@ func chartsOf(records []record, nowUs, nowMs int64) *Charts {
 			firstRun[r.Member] = r.Run
 		}
 		if e := r.Event; e != nil {
-			text := strings.Replace(e.Text, afterPlannedTransfer, afterTransfer, 1)
+			text := e.Text
 			if i := slices.IndexFunc(events, func(other record) bool { return other.Event.Explained && other.Event.Key == e.Key }); i >= 0 {
 				text = events[i].Event.Text
 			}

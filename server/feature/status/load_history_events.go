@@ -52,9 +52,6 @@ type eventDetector struct {
 // maxTransferChecks is the number of checks that a leadership transfer may take before it counts as a loss. It covers zab.TransferLimit.
 const maxTransferChecks = 3
 
-// Members of release 0.6 record every transfer as planned, so chartsOf corrects their text.
-const afterPlannedTransfer, afterTransfer = " after a planned transfer", " after a leadership transfer"
-
 func serverName(id messages.ServerID) string { return (&Member{ID: id}).name() }
 
 // ensemble returns the events since the last call.
@@ -80,9 +77,9 @@ func (d *eventDetector) ensemble(s cluster.Status) (events []event) {
 		case e.Explained && s.TransferFault != "":
 			e.Text += fmt.Sprintf(" after a fault of server %d: %s", s.ID, s.TransferFault)
 		case e.Explained && transfer && wasEstablished:
-			e.Text += afterPlannedTransfer
+			e.Text += " after a planned transfer"
 		case transfer && wasEstablished:
-			e.Text += afterTransfer
+			e.Text += " after a leadership transfer"
 		}
 		events = append(events, e)
 	}

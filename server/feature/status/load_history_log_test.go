@@ -188,7 +188,7 @@ func TestIdleRecordsAreCopiedLessOften(t *testing.T) {
 	}
 }
 
-// The previous leader is server 1. Server 3 has recorded the election first, as a planned transfer if it runs release 0.6.
+// The previous leader is server 1. Server 3 has recorded the election first.
 func TestOnlyThePreviousLeaderExplainsATransfer(t *testing.T) {
 	election := func(self messages.ServerID, fault string) record {
 		var d eventDetector
@@ -197,15 +197,13 @@ func TestOnlyThePreviousLeaderExplainsATransfer(t *testing.T) {
 		return record{Member: self, Event: &d.ensemble(cluster.Status{PeerStatus: after, Phase: zab.PhaseBroadcast})[0]}
 	}
 	const elected = "server 2 became the leader in epoch 5 after "
-	released := record{Member: 3, Event: &event{Kind: eventElection, Key: "epoch 5", Text: elected + "a planned transfer"}}
 	for _, c := range []struct {
 		records []record
 		want    string
 	}{
 		{[]record{election(3, "")}, "a leadership transfer"},
-		{[]record{released}, "a leadership transfer"},
 		{[]record{election(3, ""), election(1, "")}, "a planned transfer"},
-		{[]record{released, election(1, "its disk is full")}, "a fault of server 1: its disk is full"},
+		{[]record{election(3, ""), election(1, "its disk is full")}, "a fault of server 1: its disk is full"},
 	} {
 		if got := chartsOf(c.records, 0, 0).Events; len(got) != 1 || got[0].Text != elected+c.want {
 			t.Errorf("got %+v, want %q", got, c.want)

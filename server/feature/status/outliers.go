@@ -136,7 +136,7 @@ func sequenceText(n tree.Node, path string, k *stage.Keeper) string {
 	case next < tree.HighCreates:
 		return ""
 	case k.Ready() && next > math.MaxInt32:
-		state = "beyond 2^31; " + clients + ", and early 0.1 builds cannot read the data: if such clients use the node, " + recreate
+		state = "beyond 2^31; " + clients + ": if such clients use the node, " + recreate
 	case k.Ready():
 		state = "close to 2^31, and will continue beyond it; " + clients + ": if such clients use the node, " + recreate
 	case next > math.MaxInt32:

@@ -35,7 +35,6 @@ type MemberOverview struct {
 	State         State             `json:"state"`
 	ClientAddress string            `json:"client_address"`
 	Answered      bool              `json:"answered"`
-	Earlier       bool              `json:"earlier_release"`
 	LagZxids      *int64            `json:"lag_zxids"`
 	LagSeconds    *int64            `json:"lag_seconds"`
 }
@@ -66,7 +65,7 @@ func (r *Report) Overview() *Overview {
 	}
 	for _, m := range r.Members {
 		o.Members = append(o.Members, MemberOverview{
-			ID: m.ID, Role: m.Role, State: m.State, ClientAddress: m.ClientAddress, Answered: m.Answered, Earlier: m.Earlier,
+			ID: m.ID, Role: m.Role, State: m.State, ClientAddress: m.ClientAddress, Answered: m.Answered,
 			LagZxids: m.LagZxids, LagSeconds: m.LagSeconds,
 		})
 	}

@@ -87,7 +87,7 @@ func (a *assessment) reviseQuorum(views []View, served bool) bool {
 func (a *assessment) reachedDirectly(views []View) (running, rest []messages.ServerID) {
 	for _, m := range a.Members {
 		switch {
-		case m.Answered || m.Earlier || m.Role != messages.Participant.String():
+		case m.Answered || m.Role != messages.Participant.String():
 		case slices.ContainsFunc(views, func(v View) bool { return v.Report != nil && v.Report.Asked == m.ID }):
 			running = append(running, m.ID)
 		default:
@@ -126,7 +126,7 @@ func (r *Report) knowledge() []int {
 		certain = 1
 	}
 	for _, m := range r.Members {
-		if m.Answered || m.Earlier {
+		if m.Answered {
 			answered++
 			if m.ID == r.Leader {
 				leader = 1

@@ -30,7 +30,7 @@ type Report struct {
 	Uncertain bool `json:"uncertain"`
 	// Reduced is true if the caller has no role, so that only the fields of an Overview are set.
 	Reduced bool `json:"reduced,omitempty"`
-	// Revision is higher if the queried server knows more kinds of findings. It is 0 if that server runs an earlier release.
+	// Revision is higher if the queried server knows more kinds of findings.
 	Revision int `json:"revision,omitempty"`
 
 	EnsembleID     string `json:"ensemble_id"`     // 16 hexadecimal digits; empty if no responding member has one
@@ -77,7 +77,6 @@ type Member struct {
 	Addresses     []string          `json:"addresses"`      // host:port:port for connections between members
 	ClientAddress string            `json:"client_address"` // host:port; empty if unknown
 	Answered      bool              `json:"answered"`
-	Earlier       bool              `json:"earlier_release"` // it runs a release that does not support the status call
 	// InSync is true if it is in sync with the leader and can acknowledge writes. VotersInStep counts the voters for which it is true.
 	InSync     bool   `json:"in_sync"`
 	Problem    string `json:"problem"`   // why it did not respond

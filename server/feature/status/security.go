@@ -3,7 +3,6 @@ package status
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -27,13 +25,9 @@ const (
 	reloadFailed    = "reload_failed"
 	fileNotInUse    = "file_not_in_use"
 	rootOpen        = "root_open"
-	crlIgnored      = "crl_ignored"
 )
 
 const securityHelp = "troupe help security"
-
-// lacksUsers is the code of the finding for a member that cannot log in the ensemble's stored users.
-const lacksUsers = "member_lacks_users"
 
 // Security is a server's security posture.
 type Security struct {
@@ -44,8 +38,7 @@ type Security struct {
 	RootOpen      bool              `json:"root_open"`      // the ACL of / lets every client change it; false while the server is not serving
 
 	secrets map[string]string // see config.Posture.Secrets
-	shared  map[string]string // see config.Config.SharedSettings; nil if the server runs an earlier release
-	revokes bool              // a truststore has a CRL
+	shared  map[string]string // see config.Config.SharedSettings
 }
 
 // rootShouldBeClosed reports whether / is open although the configuration requests a closed one.
@@ -57,7 +50,6 @@ type securityResponse struct {
 	Security *Security         `json:"security"`
 	Secrets  map[string]string `json:"secrets"`
 	Shared   map[string]string `json:"shared"`
-	Revokes  bool              `json:"revokes"`
 }
 
 // readSecurity returns this server's posture. It blocks while a disk hangs.
@@ -70,7 +62,6 @@ func (c *Collector) readSecurity() *Security {
 		p.Secrets["the CAs and CRLs in the truststore for "+use] = sum
 	}
 	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
-	s.revokes = c.env.Certificates.Revokes()
 	ensemble, _ := c.env.Ensemble()
 	if view := c.env.View(); view != nil && !ensemble.FollowsZooKeeper() { // until the takeover, the root is ZooKeeper's
 		view.Tree.Read(func(t *tree.Tree) { s.RootOpen = policy.OpenRoot(t) })
@@ -99,12 +90,12 @@ func (c *Collector) warnOpen() {
 func (c *Collector) serveSecurity(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var response securityResponse
 	if s := c.posture.start(c.readSecurity)(); s != nil && r.FromMember(ctx) {
-		response = securityResponse{s, s.secrets, c.shared, s.revokes}
+		response = securityResponse{s, s.secrets, c.shared}
 	}
 	return json.NewEncoder(answer).Encode(response)
 }
 
-// addSecurity requests the posture of the members that have responded. It stays unknown if the call fails, as with an earlier release.
+// addSecurity requests the posture of the members that have responded. It stays unknown if the call fails.
 func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 	ctx, cancel := context.WithTimeout(ctx, 2*followUpTimeout) // the call includes a dial-back
 	defer cancel()
@@ -115,14 +106,9 @@ func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 		}
 		all.Go(func() {
 			r, err := members.Ask[securityResponse](ctx, c.env.Members, answer.ID, callSecurity, nil)
-			// The call and stored users were introduced in the same release.
-			if errors.Is(err, members.ErrEarlierRelease) && c.env.Auth.StoredUsers().Table() != nil {
-				answer.Facts.findings = append(answer.Facts.findings, feature.Finding{
-					Code: lacksUsers, Text: "stored users cannot log in, because this member runs release 0.1: upgrade it",
-				})
-			}
 			if err == nil && r.Security != nil {
-				r.Security.secrets, r.Security.shared, r.Security.revokes = r.Secrets, r.Shared, r.Revokes
+				r.Security.secrets = r.Secrets
+				r.Security.shared = r.Shared
 				answer.Facts.Security = r.Security
 			}
 		})
@@ -148,13 +134,6 @@ func (a *assessment) security() {
 		for _, file := range m.Facts.Security.NotInUse {
 			a.find(fileNotInUse, Note, m.ID, "%s has changed, but is not in use yet on %s, where client.certReload is off: restart the server",
 				file, m.name())
-		}
-	}
-	revokes := slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.revokes })
-	for _, m := range known {
-		if revokes && m.Facts.Security.shared == nil {
-			a.find(crlIgnored, Note, m.ID, "%s accepts revoked certificates, because it runs release 0.2 or earlier, "+
-				"which ignores the CRLs in truststores: upgrade it", m.name())
 		}
 	}
 	a.compareSecurity(compared)

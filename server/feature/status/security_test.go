@@ -1,19 +1,11 @@
 package status
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
-	"io"
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
-	"github.com/troupekeeper/troupe/server/feature"
-	"github.com/troupekeeper/troupe/server/members"
 )
 
 func TestSecurityFindings(t *testing.T) {
@@ -38,8 +30,6 @@ func TestSecurityFindings(t *testing.T) {
 		{[]*Security{shared("tickTime", "1000"), shared("tickTime", "2000")}, settingsDiffer, OK},
 		{[]*Security{{Open: []string{"no login"}}, {Open: []string{"no login"}}}, openToNetwork, OK},
 		{[]*Security{{FailedReloads: []string{"the JAAS file"}}}, reloadFailed, Degraded},
-		{[]*Security{{revokes: true, shared: map[string]string{}}, {}}, crlIgnored, OK},
-		{[]*Security{{revokes: true, shared: map[string]string{}}, {shared: map[string]string{}}}, "", OK},
 		{[]*Security{{NotInUse: []string{"key.pem"}}}, fileNotInUse, OK},
 		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "admin"}}}, rootOpen, OK},
 		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "unset"}}}, "", OK},
@@ -69,35 +59,5 @@ func TestOwnWarningsAreNotMasked(t *testing.T) {
 {"level":"warn","component":"mine","message":"password hunter2"}`))
 	if len(list) != 2 || list[0].Text != "password ***" || list[1].Text != "passwords are sent unencrypted" {
 		t.Errorf("got %+v", list)
-	}
-}
-
-func TestEarlierReleaseLacksStoredUsers(t *testing.T) {
-	text, err := users.Initial("admin", "password")
-	table, parseErr := users.Parse(text)
-	scheme := &auth.SASL{Users: new(users.Directory)}
-	registry, registryErr := auth.NewRegistry(scheme)
-	if err := errors.Join(err, parseErr, registryErr); err != nil {
-		t.Fatal(err)
-	}
-	calls := members.New(members.Options{Self: 1})
-	defer calls.Close()
-	failure := members.ErrEarlierRelease
-	calls.Handle(callSecurity, func(context.Context, *members.Request, io.Writer) error { return failure })
-	findings := func() []feature.Finding {
-		facts := &Facts{}
-		(&Collector{env: &words.Environment{Members: calls, Auth: registry}}).addSecurity(t.Context(), []Answer{{ID: 1, Facts: facts}})
-		return facts.findings
-	}
-	if found := findings(); len(found) > 0 {
-		t.Errorf("without stored users: %+v", found)
-	}
-	scheme.Users.Set(table)
-	if found := findings(); len(found) != 1 || found[0].Code != lacksUsers || found[0].Degraded {
-		t.Errorf("with stored users: %+v", found)
-	}
-	failure = errors.New("another failure")
-	if found := findings(); len(found) > 0 {
-		t.Errorf("for a member of this release: %+v", found)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// Stage is a pipeline stage that is enabled on a server. For a server of an earlier release, only ID and State are certain to be set.
+// Stage is a pipeline stage that is enabled on a server.
 type Stage struct {
 	ID      string   `json:"id"`
 	Version string   `json:"version"` // empty if the stage declares none

@@ -65,15 +65,14 @@ func (c *Collector) serveStages(ctx context.Context, r *members.Request, answer 
 	return json.NewEncoder(answer).Encode(details)
 }
 
-// gather queries members concurrently. If inspect is set, it may request a support bundle from a member of an earlier release to find its
-// stages.
-func (c *Collector) gather(ctx context.Context, ids []messages.ServerID, inspect bool) []Answer {
+// gather queries members concurrently.
+func (c *Collector) gather(ctx context.Context, ids []messages.ServerID) []Answer {
 	calls, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	answers := make([]Answer, len(ids))
 	var all sync.WaitGroup
 	for i, id := range ids {
-		all.Go(func() { answers[i] = c.query(calls, id, inspect) })
+		all.Go(func() { answers[i] = c.query(calls, id) })
 	}
 	all.Wait()
 	if calls.Err() != nil {
@@ -109,14 +108,14 @@ func (c *Collector) unjoined(ctx context.Context, id messages.ServerID) bool {
 	return errors.Is(err, members.ErrNotJoined)
 }
 
-func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect bool) Answer {
+func (c *Collector) query(ctx context.Context, id messages.ServerID) Answer {
 	r, err := members.Ask[factsResponse](ctx, c.env.Members, id, callFacts, nil)
-	if err != nil && !errors.Is(err, errcode.PortClosed) && !errors.Is(err, members.ErrEarlierRelease) && c.unjoined(ctx, id) {
+	if err != nil && !errors.Is(err, errcode.PortClosed) && c.unjoined(ctx, id) {
 		return Answer{ID: id, Unjoined: true, Problem: members.ErrNotJoined.Error()}
 	}
 	if err != nil {
 		return Answer{
-			ID: id, Earlier: errors.Is(err, members.ErrEarlierRelease), Problem: members.Problem(err, callTimeout),
+			ID: id, Problem: members.Problem(err, callTimeout),
 			RecentContact: c.recentContact(id), Stopped: errors.Is(err, errcode.PortClosed) && !c.mayBeRunning(id),
 		}
 	}
@@ -129,13 +128,7 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 	if r.ClockMs != 0 {
 		f.clockOffset = new(time.UnixMilli(r.ClockMs).Sub(time.UnixMilli(c.env.Runtime.Clock.WallMs())))
 	}
-	if f.Outage != nil { // an earlier release sends the cause
-		f.Outage.Reason = access.WithoutCause(f.Outage.Reason)
-	}
-	switch {
-	case f.Stages == nil:
-		c.addInferredStages(ctx, f, inspect)
-	case len(f.Stages) > 0:
+	if len(f.Stages) > 0 {
 		// If the call fails, the report has no error texts and does not compare this member's settings.
 		details, _ := members.Ask[map[string]stageDetails](ctx, c.env.Members, id, callStages, nil)
 		for i := range f.Stages {

@@ -49,7 +49,7 @@ func (c *Collector) monitorStages(ctx context.Context) {
 	}
 	var answers []Answer
 	if s.Leader == self || len(c.env.Stages) > 0 { // a follower without stages leaves the comparison to the leader
-		answers = c.gather(ctx, ids, len(c.env.Stages) > 0)
+		answers = c.gather(ctx, ids)
 	}
 	if ctx.Err() != nil {
 		return

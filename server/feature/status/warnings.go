@@ -53,10 +53,7 @@ func askMember[T any](ctx context.Context, c *Collector, id messages.ServerID, c
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	response, err := members.Ask[T](ctx, c.env.Members, id, call, arguments)
-	switch {
-	case errors.Is(err, members.ErrEarlierRelease):
-		err = members.ErrEarlierRelease
-	case err != nil:
+	if err != nil {
 		err = errors.New(members.Problem(err, callTimeout))
 	}
 	return response, err

@@ -151,7 +151,7 @@ func (c *collector) take(s *source, r result) bool {
 func (c *collector) miss(s *source, err error) {
 	if !s.missing {
 		s.missing = true
-		c.notify(Missing, s.id, 0, fmt.Sprintf("%s cannot be traced: %s", text.Server(s.id), problem(err)))
+		c.notify(Missing, s.id, 0, fmt.Sprintf("%s cannot be traced: %s", text.Server(s.id), members.Problem(err, roundTimeout)))
 	}
 }
 

@@ -54,7 +54,6 @@ type harvest struct {
 	Steps   [][]step // for each key
 	KeptUs  int64    // the age of the oldest step that the member has, if it has overwritten any within the window; otherwise 0
 
-	// Members of release 0.6 omit these fields.
 	Waiting  []record      // the requests that have become overdue since the last poll
 	Stages   []string      // for each key in poll.Waiting, the stage that holds it, or ""
 	DiskWait time.Duration // the age of the oldest disk operation

@@ -2,7 +2,6 @@ package trace
 
 import (
 	"context"
-	"errors"
 	"io"
 	"time"
 
@@ -70,12 +69,4 @@ func (s *source) exchange(ctx context.Context, calls *members.Calls, a arguments
 	// A member that refuses the call never reads the poll. Its error arrives with the response.
 	go func(polls io.Writer) { _, _ = polls.Write(encoded) }(s.polls)
 	return s.harvests.Decode(h)
-}
-
-// problem describes why a member cannot be traced.
-func problem(err error) string {
-	if errors.Is(err, members.ErrEarlierRelease) {
-		return "it runs release 0.5 or earlier"
-	}
-	return members.Problem(err, roundTimeout)
 }

@@ -43,7 +43,7 @@ func TestOverdueRequestsAreLocated(t *testing.T) {
 	for want, harvests := range map[string]map[messages.ServerID]harvest{
 		"in stage gate on server 2": {1: {Stages: []string{""}, DiskWait: time.Second}, 2: {Stages: []string{"gate"}}},
 		waitsForCommit + "; the disk of server 2 has not responded for 1.0 s": {1: {}, 2: {DiskWait: time.Second}},
-		waitsForCommit: {1: {Stages: []string{""}}, 2: {}}, // server 2 runs release 0.6
+		waitsForCommit: {1: {Stages: []string{""}}, 2: {}},
 		"":             {1: {Records: []record{request}}},
 	} {
 		var c collector

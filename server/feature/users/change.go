@@ -70,11 +70,6 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 	if super && change.Action == "add" {
 		warnings = append(warnings, change.Name+" is a superuser (superUser), and therefore an admin regardless of its stored role")
 	}
-	if len(change.Password) > 0 {
-		if err := s.requireSupport(ctx); err != nil {
-			return nil, err
-		}
-	}
 	if change.Action == "passwd" && !change.Force {
 		if err := s.requireUnused(ctx, address, change); err != nil {
 			return nil, err
@@ -100,16 +95,6 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 		}
 	}
 	return warnings, nil
-}
-
-// requireSupport returns an error if a member runs an earlier release, which would show the secrets to superusers and stages.
-func (s *store) requireSupport(ctx context.Context) error {
-	for _, a := range s.applyAll(ctx, 0) {
-		if errors.Is(a.Err, members.ErrEarlierRelease) {
-			return refusal{fmt.Errorf("server %d runs a release without stored users: upgrade it first", a.ID)}
-		}
-	}
-	return nil
 }
 
 func (s *store) applyAll(ctx context.Context, zxid messages.Zxid) []members.Answer[bool] {

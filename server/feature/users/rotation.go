@@ -88,8 +88,7 @@ func (s *store) requireUnused(ctx context.Context, caller string, change *users.
 func (s *store) rotationWarnings(ctx context.Context, user, caller string) []string {
 	warnings, silent := s.findLogins(ctx, user, caller, false)
 	for _, id := range silent {
-		warnings = append(warnings, fmt.Sprintf("server %d has not listed its clients with the old password: it is unreachable, or runs "+
-			"release 0.4 or earlier", id))
+		warnings = append(warnings, fmt.Sprintf("server %d has not listed its clients with the old password: it is unreachable", id))
 	}
 	if view := s.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) {

@@ -149,10 +149,7 @@ func (s *store) poll(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	err := s.requireSupport(ctx)
-	if err == nil {
-		err = s.write(ctx, "127.0.0.1", func(t *users.Table) (*users.Table, error) { return t, nil })
-	}
+	err := s.write(ctx, "127.0.0.1", func(t *users.Table) (*users.Table, error) { return t, nil })
 	if err != nil {
 		engine.Limited(s.env.Runtime).On(&s.log, zerolog.WarnLevel, "seed users").Err(err).Msg("failed to store the initial users; retrying")
 	}

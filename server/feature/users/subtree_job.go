@@ -101,7 +101,7 @@ func (j *subtreeJob) plan(t *tree.Tree, stored *users.Table) (err error) {
 	if err := j.checkQuotas(t); err != nil {
 		return err
 	}
-	return cmp.Or(j.store.requireSubtrees((c.Sealed != nil && *c.Sealed) || len(c.Share)+len(c.ShareRead) > 0), j.enter(j.planned))
+	return cmp.Or(j.store.requireSubtrees(), j.enter(j.planned))
 }
 
 func (j *subtreeJob) planPath(t *tree.Tree, path string) error {

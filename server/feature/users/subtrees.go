@@ -111,21 +111,11 @@ func (s *store) editSubtrees(ctx context.Context, address string, edit func(user
 	return nil
 }
 
-// requireSubtrees returns an error if a server that may execute writes would create open nodes in a subtree. It relies on the last known
-// features, so that it also covers a member that is down. needsAccess also requires support for seals and shares.
-func (s *store) requireSubtrees(needsAccess bool) error {
+// requireSubtrees returns an error if the server that executes writes would create open nodes in a subtree.
+func (s *store) requireSubtrees() error {
 	status, _ := s.env.Ensemble()
 	if status.FollowsZooKeeper() {
 		return errors.New("this ensemble follows ZooKeeper, which does not keep subtrees private: finish the migration with troupe takeover")
-	}
-	for _, e := range status.Features {
-		_, member := status.Members.Member(e.Server)
-		if member && e.Features != 0 && e.Features&messages.FeatureSubtrees == 0 {
-			return fmt.Errorf("server %d last ran release 0.3 or earlier, which does not keep subtrees private while it leads: upgrade it", e.Server)
-		}
-		if member && e.Features != 0 && e.Features&messages.FeatureSubtreeAccess == 0 && needsAccess {
-			return fmt.Errorf("server %d last ran release 0.4, which ignores --sealed and --share: upgrade it", e.Server)
-		}
 	}
 	return nil
 }
@@ -134,7 +124,7 @@ func (s *store) requireSubtrees(needsAccess bool) error {
 func (s *store) subtreeFindings() []feature.Finding {
 	all, err := s.subtrees()
 	if err == nil && len(all) > 0 {
-		err = s.requireSubtrees(slices.ContainsFunc(slices.Collect(maps.Values(all)), func(t users.Subtree) bool { return t.Sealed }))
+		err = s.requireSubtrees()
 	}
 	if err != nil {
 		text := fmt.Sprintf("new nodes in the subtrees of users may be open: %v, then repeat each troupe user add --subtree", err)

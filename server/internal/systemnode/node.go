@@ -63,7 +63,7 @@ func (t Table) writeOnce(ctx context.Context, env *words.Environment, c *client.
 		return t.create(ctx, c, edit)
 	}
 	text, stat, err := c.Get(ctx, t.Path)
-	if errors.Is(err, messages.ErrNoNode) { // a superuser has deleted it through an earlier release
+	if errors.Is(err, messages.ErrNoNode) { // a restore has removed it in the meantime
 		return t.create(ctx, c, edit)
 	}
 	if err != nil {

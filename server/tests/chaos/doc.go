@@ -52,7 +52,7 @@
 // With only -long, both tests run briefly and check the writes, but not these goals. The suite failover in server/tests/interop checks that
 // locks outlast the same failures.
 //
-// # The last release
+// # Upgrades
 //
 // TestRollingUpgrade, TestDowngradeAfterKeeperWrites and TestUpgradePage need the binary of the last release, which -released names.
 // TestUpgradePage needs the plain profile.

@@ -1,7 +1,6 @@
 package adminport
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -96,7 +95,7 @@ func (p *Port) send(ctx context.Context, q request) (*http.Response, error) {
 	}
 	defer resp.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorSize))
-	// Callers take the status 404 for an older release of Troupe, which sends nosniff, or for ZooKeeper, whose server is Jetty.
+	// Callers take the status 404 for a route that Troupe lacks, which sends nosniff, or for ZooKeeper, whose server is Jetty.
 	by := resp.Header.Get("Server")
 	foreign := by != "" && !strings.HasPrefix(by, "Jetty") && resp.Header.Get("X-Content-Type-Options") == ""
 	if resp.StatusCode == http.StatusNotFound && foreign {
@@ -106,7 +105,7 @@ func (p *Port) send(ctx context.Context, q request) (*http.Response, error) {
 		return nil, fmt.Errorf("%s: the server has no path %s: %w", p, r.URL.Path, ErrWrongPrefix)
 	}
 	e := &Error{Status: resp.StatusCode, Text: errorText(resp, text), Port: p.String()}
-	e.Code = cmp.Or(errcode.Code(resp.Header.Get(errcode.Header)), errcode.OfText(e.Text))
+	e.Code = errcode.Code(resp.Header.Get(errcode.Header))
 	return nil, e
 }
 

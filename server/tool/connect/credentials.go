@@ -25,7 +25,7 @@ func (r *resolver) credentials() error {
 				v.text = text.DecodeSecret(v.text)
 			}
 			errs = append(errs, r.credential(v, i == 0))
-			// Earlier releases hashed a line end into ACLs as a part of the password, so the client proves that identity too.
+			// A stored ACL may have the hash of a password with its line end, so the client proves that identity too.
 			if proof, ok := strings.CutPrefix(literal, digestScheme+":"); ok && literal != v.text && HoldsPassword(digestScheme, proof) {
 				r.c.Auth = append(r.c.Auth, client.Auth{Scheme: digestScheme, Auth: []byte(proof)})
 			}

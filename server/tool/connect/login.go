@@ -71,8 +71,8 @@ type passwordLogin struct {
 	fallback       sasl.Mechanism // nil unless the password had a byte order mark
 }
 
-// Fallback returns the login that the client tries if this one is rejected, or nil. Earlier releases stored a byte order mark as a part
-// of the password, and the server cannot remove it from the hash.
+// Fallback returns the login that the client tries if this one is rejected, or nil. A stored password may include a byte order mark, which
+// the server cannot remove from the hash.
 func (m *passwordLogin) Fallback() sasl.Mechanism { return m.fallback }
 
 // saslPassword returns the password as UTF-8, but before text.DecodeSecret.

@@ -50,7 +50,7 @@ func (w *Writer) deleteSame(ctx context.Context, path string, g jute.Guard, guar
 	})
 }
 
-// deletePinned emulates a guarded delete on ZooKeeper and earlier releases. It creates an ephemeral child (the pin), compares the node,
+// deletePinned emulates a guarded delete on ZooKeeper. It creates an ephemeral child (the pin), compares the node,
 // and then deletes the pin and the node in one multi. If the pin still exists at that point, the node has not been replaced. If the pin
 // cannot be created (the node is ephemeral, or its ACL or a quota forbids it), the node is only compared immediately before the delete.
 func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Guard) error {

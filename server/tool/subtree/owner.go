@@ -18,7 +18,7 @@ import (
 type ownership struct {
 	private bool   // it is in a subtree, where the server gives the probed permissions to no outsider
 	owner   string // empty if the leader withholds it
-	above   bool   // it is an ancestor of a subtree; a leader that runs 0.5 or earlier does not report that
+	above   bool   // it is an ancestor of a subtree
 }
 
 // probeOwnership sends a guarded request to open the node at a path without chroot. In a subtree, the leader refuses it. Elsewhere it
@@ -86,7 +86,7 @@ func (p *Plan) findOwners(ctx context.Context, first *Node) (handover, error) {
 }
 
 // ownerOfExport returns the user that owned the nodes of an export, or "" if it must be guessed. An export has no field for that, because
-// earlier releases would reject it. The evidence is the subtree that now contains the exported path. to owns the destination.
+// release 0.7 would reject it. The evidence is the subtree that now contains the exported path. to owns the destination.
 func (p *Plan) ownerOfExport(ctx context.Context, file *File, first *Node, to string) (string, error) {
 	var root, owner string
 	for path := file.Source; path != messages.RootPath; path = messages.ParentPath(path) {

@@ -3,28 +3,24 @@ package backup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // checkOrigin requires --force if the backup file is possibly incomplete, or is not known to come from the target ensemble. An empty
-// ensemble accepts the backups of others, because that is how a lost ensemble is rebuilt. A full restore through a member of an earlier
-// release requires --force too.
+// ensemble accepts the backups of others, because that is how a lost ensemble is rebuilt. A full restore through a member of 0.7
+// requires --force too.
 func (r *restoreRun) checkOrigin(ctx context.Context) error {
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
 	var target admin.RestoreTarget
-	var refused *adminport.Error
 	err := r.port.Get(ctx, "/restore", url.Values{"ensemble": {""}}, &target)
-	if err != nil && (!errors.As(err, &refused) || refused.Status != http.StatusBadRequest) { // earlier releases respond with 400
+	if err != nil {
 		return err
 	}
 	var risks []string
@@ -52,7 +48,7 @@ func originRisks(name string, info backup.Info, target admin.RestoreTarget) (ris
 		foreign = fmt.Sprintf("is a backup of another ensemble: it comes from %s, and the target ensemble is %s", id, target.Ensemble)
 	}
 	if foreign != "" && !target.Serving {
-		foreign += "; this may be a rebuild, but the server cannot tell, because it is not serving or runs an earlier release"
+		foreign += "; this may be a rebuild, but the server cannot tell, because it is not serving or runs release 0.7"
 	}
 	if foreign != "" {
 		risks = append(risks, name+" "+foreign)

@@ -266,7 +266,7 @@ func TestLoginsDuringARebuild(t *testing.T) {
 	login("bob", "secret", nil)
 }
 
-func TestRestoreThroughAnEarlierReleaseNeedsForce(t *testing.T) {
+func TestRestoreThroughThePreviousReleaseNeedsForce(t *testing.T) {
 	t.Parallel()
 	queries := make(chan string, 1)
 	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -213,7 +213,7 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	}
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, r.body(dryRun, p, silence))
 	if err != nil {
-		if err = explainRejection(err); !notStarted(err) && !dryRun {
+		if !notStarted(err) && !dryRun {
 			err = r.unknownOutcome(lost(err))
 		}
 		return nil, err
@@ -237,9 +237,7 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 			return nil, errors.New(next.Error)
 		}
 		sum.Add(&next)
-		if silence.Stop(); next.Heartbeats { // an earlier release is silent during long phases
-			silence.Reset(reportSilence)
-		}
+		silence.Reset(reportSilence)
 		for _, s := range listOf(next.Warnings) {
 			fmt.Fprintln(r.cmd.ErrOrStderr(), "warning:", text.Printable(s))
 		}

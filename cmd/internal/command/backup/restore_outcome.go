@@ -47,14 +47,6 @@ func notStarted(err error) bool {
 	return errors.As(err, new(*adminport.Error)) || errors.As(err, new(readError)) || errors.Is(err, connect.ErrUnchanged)
 }
 
-// explainRejection adds the remedy if a member of an earlier release has rejected a backup's name or --keep-users.
-func explainRejection(err error) error {
-	if errors.Is(err, errcode.UnknownParameter) {
-		return fmt.Errorf("%w; this member runs release 0.2 or earlier: use an upgraded member", err)
-	}
-	return err
-}
-
 // pollOutcome determines the outcome of a restore whose server has not reported it. It queries the members in turn, because that server
 // may be hung. A restore includes a leader election, so the members may be unable to respond at first.
 func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.Duration) (*restore.Report, error) {
@@ -67,7 +59,7 @@ func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.
 	defer pause.Stop()
 	for i, began := 0, time.Now(); time.Since(began) < timeout; i++ {
 		switch restored, err := queryOutcome(targets[i%len(targets)], sum.Zxid); {
-		case restore.AwaitsSessions(err):
+		case errors.Is(err, errcode.AwaitsSessions):
 			timeout = sessionsTimeout
 		case err != nil:
 		case restored:

@@ -62,9 +62,7 @@ func writeMetadataOnly(w io.Writer, changed int64, d *restore.Details) {
 // printDryRun prints the result of a dry run, which contains the details d and counts total nodes. Values may be secrets, so the lists
 // of nodes are printed only with --diff, even in JSON.
 func (r *restoreRun) printDryRun(result any, d *restore.Details, total int64, summary func(io.Writer)) error {
-	if d == nil && r.flags.diff {
-		fmt.Fprintln(r.cmd.ErrOrStderr(), "warning: --diff is not available, because a server runs an early 0.1 build")
-	} else if d != nil && !r.flags.diff {
+	if d != nil && !r.flags.diff {
 		*d = restore.Details{MetadataOnly: d.MetadataOnly}
 	}
 	return r.flags.Print(r.cmd, result, func(w io.Writer) {

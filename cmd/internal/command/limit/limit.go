@@ -211,9 +211,6 @@ func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
 		return err
 	}
 	r, err := request(cmd, f, http.MethodPost, body)
-	if c.KeepAlive && errors.As(err, new(operate.UsageError)) {
-		return fmt.Errorf("%w (a server of release 0.2 rejects --keep-alive, and always sends these replies)", err)
-	}
 	if err != nil {
 		return err
 	}

@@ -124,11 +124,11 @@ func (b *batch) splitTrust(dir string, text []byte) ([]byte, error) {
 	return text, nil
 }
 
-// standardFormNote marks a truststore from release 0.3 until it has a CRL.
+// standardFormNote marks a truststore in the standard form until it has a CRL.
 const standardFormNote = "# A revocation adds an X509 CRL to this file.\n"
 
-// hasStandardForm reports whether the truststore in a directory comes from release 0.3, which wrote CRL blocks and no PKCS12 files. It
-// keeps that form, because programs and older members may rely on it.
+// hasStandardForm reports whether the truststore in a directory has CRL blocks, or comes without PKCS12 files. It keeps that form,
+// because programs may rely on it.
 func (b *batch) hasStandardForm(dir string) bool {
 	text, err := limited.ReadFile(filepath.Join(b.dir, dir, member.caFile()), limited.Keys)
 	_, errP12 := os.Stat(filepath.Join(b.dir, adminDir, trustP12File))

@@ -18,7 +18,7 @@ import (
 )
 
 // hostLists are the generated files in the admin's directory that list the hosts, in the block "hosts" of their templates.
-// That block must keep its form, or updateLists cannot find it in the files of earlier releases.
+// That block must keep its form, or updateLists cannot find it in existing files.
 var hostLists = []file{{path: "env", mode: secret}, {path: filepath.Join(prometheusDir, "prometheus.yml"), mode: public}}
 
 // sharedFiles are the same on all members. The admin's directory has the originals.
@@ -279,7 +279,7 @@ func (c *hostConfig) setJoin(s *settings) {
 }
 
 // updateLists replaces the list in each file that lists the hosts, and warns if the user has edited that list. The other lines remain,
-// because the user or an earlier release may have written them.
+// because they may differ from the template.
 func (b *batch) updateLists(old, next *settings) error {
 	for _, f := range hostLists {
 		before, err := old.renderBlock(filepath.Base(f.path), "hosts", "")

@@ -274,7 +274,7 @@ func (b *batch) revokeHosts(hosts []host, s *settings, a *authority) error {
 // publishCRLs is like publish, after certificates have been revoked.
 func (a *authority) publishCRLs(b *batch, s *settings, holders []holder) error {
 	if !s.RecordsIssued && len(a.signers()[0].cert.Subject.OrganizationalUnit) == 0 { // only a CA from a rotation has a unit
-		b.warn("release 0.2 has written %s and kept no record of certificates: those that it has replaced, or whose files are gone, "+
+		b.warn("%s has no record of its first certificates: those that were replaced, or whose files are gone, "+
 			"stay valid until you revoke a copy of the file or run troupe cert rotate-ca", b.dir)
 	}
 	b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, a.kind.caFile()) // first, so that a repeated command finds these CRLs

@@ -88,7 +88,7 @@ func (a *authority) withAdditions(own keystore.Contents) []byte {
 }
 
 // publish adds the truststore and the holders' copies to a batch. A copy keeps the CAs and CRLs that only it has. The original is
-// written last, so that the next command completes an interrupted one. The current CA comes first, as earlier releases require.
+// written last, so that the next command completes an interrupted one. The current CA comes first, as release 0.7 also writes it.
 func (a *authority) publish(b *batch, holders []holder) error {
 	for _, issuer := range a.signers() {
 		if err := a.mergeCRLs(issuer); err != nil {

@@ -63,7 +63,7 @@ type settings struct {
 
 	FollowZooKeeper []string `json:"follow_zookeeper,omitempty"` // empty once the migration is finished
 
-	RecordsIssued bool `json:"records_issued,omitempty"` // issuedFile has existed from the start; release 0.2 does not write it
+	RecordsIssued bool `json:"records_issued,omitempty"` // issuedFile has existed from the start
 }
 
 type portFlag struct {
@@ -167,7 +167,7 @@ func loadSettings(dir string) (*settings, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
-	s.EncryptBackups = s.EncryptBackups || hasBackupKey(dir) // earlier releases drop the field when they change the hosts
+	s.EncryptBackups = s.EncryptBackups || hasBackupKey(dir) // the stored settings may lack the field
 	for _, h := range s.Hosts {
 		configs, _ := readConfigs(dir, []host{h}) // a damaged file must not prevent a renewal, or the replacement of its host
 		for _, c := range configs {

@@ -101,14 +101,11 @@ func (c *command) running(ctx context.Context) error {
 		return fmt.Errorf("recover: %w; if all servers are stopped, specify their data directories: troupe recover --data-dir DIR", err)
 	}
 	query := url.Values{}
-	if c.loss != "" { // earlier releases reject the parameter
+	if c.loss != "" {
 		query.Set("accept_loss", c.loss)
 	}
 	var r recovery.Report
 	if err := port.Get(ctx, "/recovery", query, &r); err != nil {
-		if strings.Contains(err.Error(), `parameter "accept_loss"`) { // release 0.4 names it only in the text
-			return fmt.Errorf("%w; --accept-loss needs a member that is newer than 0.4", err)
-		}
 		return err
 	}
 	var book recovery.AddressBook

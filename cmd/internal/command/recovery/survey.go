@@ -3,17 +3,12 @@ package recovery
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"net"
 	"net/url"
 	"strconv"
 	"strings"
 
-	"github.com/rs/zerolog"
-
-	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/recovery"
@@ -28,23 +23,10 @@ func survey(ctx context.Context, conf *config.Config, access adminport.Options, 
 	if err != nil {
 		return nil, fmt.Errorf("recover: failed to load the credentials for connections to members: %w", err)
 	}
-	loops, stopLoops := engine.NewLoops(0)
-	defer stopLoops()
-	rt := engine.NewRuntime(engine.World{
-		Clock: engine.RealClock(), Random: rand.Reader, Dispatchers: loops, Log: zerolog.Nop(), Fatal: func(error) {},
-	})
-	defer rt.System.Shutdown()
-	calls := members.New(members.Options{})
-	defer calls.Close()
-	pid, err := rt.System.Root.SpawnNamed(call.NewActor(rt, call.Options{Self: link.Identity{Incarnation: 1}, Network: network}), "calls")
-	if err != nil {
-		return nil, fmt.Errorf("recover: failed to start querying the members: %w", err)
-	}
-	calls.ShareNames(network)
-	calls.Connect(rt.System.Root, pid)
+	calls, stop := members.NewCaller(network)
+	defer stop()
 	states := recovery.Survey(ctx, calls, adminPorts(conf, access), addresses)
-	_ = rt.System.Root.StopFuture(pid).Wait() // the remaining connections are no longer needed
-	return states, ctx.Err()                  // after Ctrl-C every member appears to be lost
+	return states, ctx.Err() // after Ctrl-C every member appears to be lost
 }
 
 func memberNetwork(conf *config.Config, addresses []recovery.Address) (link.Network, error) {

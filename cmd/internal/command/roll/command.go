@@ -149,9 +149,6 @@ func printPlan(w io.Writer, cmd *cobra.Command, plan *probes.Plan) {
 
 // version returns the release and commit that a member reports.
 func version(m probes.Planned) string {
-	if m.EarlierRelease {
-		return "an early 0.1 build"
-	}
 	return strings.TrimSpace(m.Release + " " + m.Commit)
 }
 
@@ -175,8 +172,6 @@ func obstacle(m probes.Planned) string {
 		return m.Reason
 	case !m.Ready:
 		return m.NotReady
-	case m.EarlierRelease:
-		return "it cannot restart itself: use troupe roll --hook"
 	}
 	return ""
 }

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/url"
 	"strconv"
-	"time"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
@@ -29,9 +28,6 @@ func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 	}
 	for i, m := range plan.Members {
 		plan.Members[i].Client = clientAddress(m)
-		if m.UptimeMs == 0 && m.StartedMs != 0 { // an early 0.1 build reports no uptime; assume that the clocks agree
-			plan.Members[i].UptimeMs = time.Since(time.UnixMilli(m.StartedMs)).Milliseconds()
-		}
 	}
 	return plan, nil
 }

@@ -196,7 +196,7 @@ func find(plan *probes.Plan, id messages.ServerID) (probes.Planned, error) {
 	return plan.Members[i], nil
 }
 
-func unreachable(m probes.Planned) bool { return m.StartedMs == 0 && !m.EarlierRelease }
+func unreachable(m probes.Planned) bool { return m.StartedMs == 0 }
 
 func inSync(plan *probes.Plan, m probes.Planned) bool {
 	return m.InStep || (len(plan.Members) == 1 && serves(m))
@@ -277,8 +277,6 @@ func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun 
 		switch {
 		case unreachable(now):
 			return errors.New(now.NotReady)
-		case now.StartedMs == 0 && before.StartedMs == 0:
-			return errors.New("it still runs an early 0.1 build, which does not report whether it has restarted")
 		case now.StartedMs == before.StartedMs,
 			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // the member was unreachable, but did not restart
 			return errors.New("it has not restarted")

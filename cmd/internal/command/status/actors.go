@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -68,12 +67,6 @@ func (c *command) fetchActors(ctx context.Context, member string) (*status.Actor
 	}
 	a := &status.Actors{}
 	err = port.Get(ctx, "/actors", url.Values{"member": {cmp.Or(member, "self")}}, a)
-	var response *adminport.Error
-	if errors.As(err, &response) && response.Status == http.StatusNotFound {
-		a = status.UnknownActors(0, fmt.Sprintf("The server at %s runs an early 0.1 build, which does not report actors. "+
-			"Upgrade it, or select an upgraded member with --server.", response.Port))
-		a.Earlier, err = true, nil
-	}
 	return a, err
 }
 

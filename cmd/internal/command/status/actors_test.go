@@ -5,8 +5,6 @@ package status
 import (
 	"bytes"
 	"encoding/json"
-	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -30,19 +28,6 @@ func TestActors(t *testing.T) {
 	var a status.Actors
 	if err := json.Unmarshal([]byte(r.Stdout), &a); err != nil || len(a.Edges) == 0 {
 		t.Errorf("%v: %s", err, r.Stdout)
-	}
-}
-
-func TestActorsOfAnEarlierRelease(t *testing.T) {
-	earlier := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/actors" {
-			http.NotFound(w, r)
-		}
-	}))
-	defer earlier.Close()
-	r := cmdtest.Run(t, New(), "--admin", earlier.URL, "--actors", "--json")
-	if r.Code != 1 || !strings.Contains(r.Stdout, `"earlier": true`) || !strings.Contains(r.Stdout, "runs an early 0.1 build") {
-		t.Error(r)
 	}
 }
 

@@ -60,7 +60,7 @@ func (c *command) showMember(r *status.Report) error {
 				}
 			}
 		}
-		if !m.Answered && !m.Earlier {
+		if !m.Answered {
 			c.writeUnreachableHelp(w, r, m)
 		}
 		t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)

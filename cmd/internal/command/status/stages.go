@@ -25,22 +25,11 @@ func writeStages(w io.Writer, r *status.Report) {
 			rows = append(rows, []string{idOf(m), orDash(stageName(&s)), orDash(s.Place), orDash(s.Policy), orDash(stageState(&s))})
 		}
 		if len(m.Facts.Stages) == 0 {
-			rows = append(rows, []string{idOf(m), "(" + noStages(m.Facts) + ")", "-", "-", "-"})
+			rows = append(rows, []string{idOf(m), "(" + "none" + ")", "-", "-", "-"})
 		}
 	}
 	fmt.Fprintln(w)
 	writeRows(w, rows)
-}
-
-// noStages describes a member whose list of stages is empty.
-func noStages(f *status.Facts) string {
-	switch {
-	case f.Stages == nil:
-		return "unknown"
-	case f.StagesInferred:
-		return "none running"
-	}
-	return "none"
 }
 
 func stageName(s *status.Stage) string { return strings.TrimSpace(s.ID + " " + s.Version) }
@@ -70,7 +59,7 @@ func stageState(s *status.Stage) string {
 // stageRows returns a member's stages as rows of label and value.
 func stageRows(f *status.Facts) (rows [][2]string) {
 	if len(f.Stages) == 0 {
-		return [][2]string{{"stages", noStages(f)}}
+		return [][2]string{{"stages", "none"}}
 	}
 	for _, s := range f.Stages {
 		text := fmt.Sprintf("%s at %s, policy %s: %s", stageName(&s), orDash(s.Place), orDash(s.Policy), stageState(&s))

@@ -128,7 +128,7 @@ func probeClientPort(ctx context.Context, server string) probeResult {
 	if mode := srvr.Parse(text).Mode; mode != "" {
 		return probeResult{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
 	}
-	if errcode.OfText(text) != errcode.NoLeader {
+	if !strings.Contains(text, "not currently serving") {
 		return probeResult{running: true, text: server + " (client port): running, but it does not answer a plaintext srvr: it may require " +
 			"TLS, or this machine may be at its connection limit (maxClientCnxns)"}
 	}

@@ -49,8 +49,6 @@ func (o *options) follow(ctx context.Context, c *cobra.Command, query url.Values
 			return p.err
 		case err == nil || ctx.Err() != nil:
 			return p.flush()
-		case l.began.IsZero() && refusal != nil && refusal.Status == http.StatusNotFound:
-			return fmt.Errorf("%s does not support traces: if it runs 0.5 or earlier, upgrade it or name an upgraded member", refusal.Port)
 		case l.began.IsZero() || denied:
 			return err
 		case l.length > 0 && time.Since(l.began) >= l.length:

@@ -130,11 +130,6 @@ func (s *subtreeCommand) send(dryRun bool) (line users.SubtreeProgress, err erro
 	}
 	query := url.Values{"dry_run": {strconv.FormatBool(dryRun)}}
 	response, err := s.port.Do(ctx, http.MethodPost, "/users/subtrees", query, bytes.NewReader(body))
-	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusNotFound {
-		return line, fmt.Errorf("%s cannot keep subtrees private: if it runs release 0.3 or earlier, upgrade all members first", s.port)
-	} else if e != nil && strings.HasPrefix(e.Text, "invalid request: use") { // parse has checked it, so a field is unknown to the server
-		return line, fmt.Errorf("%s cannot seal or share subtrees: if it runs release 0.4, upgrade all members first", s.port)
-	}
 	if err == nil {
 		defer response.Body.Close()
 		line, err = s.follow(response.Body)

@@ -178,7 +178,7 @@ func request(cmd *cobra.Command, f *operate.Flags, method string, body io.Reader
 	}
 	response, err := port.Do(ctx, method, "/users", nil, body)
 	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusNotFound {
-		return report, fmt.Errorf("%s does not support stored users: it runs release 0.1, or has a custom sasl scheme", port)
+		return report, fmt.Errorf("%s does not support stored users: it has a custom sasl scheme, or is not Troupe", port)
 	}
 	if err != nil {
 		return report, err

@@ -65,7 +65,7 @@ func (env *Env) httpClient() *http.Client {
 }
 
 // findAdmin returns the admin server that --admin specifies. Without that flag, it prefers the client ports of the session's servers. For
-// ZooKeeper and earlier releases it probes the default admin port on their hosts. If the leads argument is true, it then prefers the
+// ZooKeeper it probes the default admin port on their hosts. If the leads argument is true, it then prefers the
 // leader's admin server.
 func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	if env.Admin != "" && !env.defaultAdminClosed(ctx) {
@@ -184,7 +184,7 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 	case json.Unmarshal(body, &common) != nil:
 		return unexpected(http.StatusOK)
 	case common.Error != nil:
-		return cmp.Or(common.Code, errcode.OfText(*common.Error)).Mark(errors.New(*common.Error))
+		return common.Code.Mark(errors.New(*common.Error))
 	}
 	return json.Unmarshal(body, answer)
 }

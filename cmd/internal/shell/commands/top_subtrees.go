@@ -3,14 +3,12 @@ package commands
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/clients"
 )
@@ -67,9 +65,6 @@ func (env *Env) topSubtrees(ctx context.Context, a Arguments, query url.Values) 
 	err = env.refresh(ctx, 0, topInterval-topFirstInterval, func(erase func()) error {
 		var l subtreesJSON
 		err := server.callPath(ctx, http.MethodGet, "/sessions", query, &l.Subtrees)
-		if errors.Is(err, errcode.UnknownParameter) {
-			return errors.New("the server runs release 0.1, which cannot group by path: connect to an upgraded member")
-		}
 		if err != nil {
 			return err
 		}

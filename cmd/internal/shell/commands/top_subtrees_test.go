@@ -16,8 +16,6 @@ func TestTopByPath(t *testing.T) {
 		case "by=bytes&depth=3&group=path&limit=1&path=%2Fapp%2Fx":
 			fmt.Fprint(w, `{"total":{"path":"/app/x","requests":12,"watches":3},"subtrees":[{"path":"/app/x/a\u2028b","requests":7.25,
 				"bytes_out":2048}],"matching":4,"hidden":2,"approximate":true,"missing":[{"member":2,"problem":"no response"}]}`)
-		case "by=&group=path&limit=20&path=%2Fapp":
-			http.Error(w, `cannot group clients by "path": use address or user`, http.StatusBadRequest)
 		case "limit=1":
 			fmt.Fprint(w, `{}`)
 		default:
@@ -36,7 +34,6 @@ func TestTopByPath(t *testing.T) {
 			t.Errorf("the output lacks %q:\n%s", want, h.out.String())
 		}
 	}
-	h.expect("top -group path", "runs release 0.1")
 	h.expect("top -depth 1", "require -group path")
 	h.expect("top /x", "require -group path")
 	h.expect("top -group path -depth 0", "expected a positive integer")

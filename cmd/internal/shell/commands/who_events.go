@@ -62,7 +62,7 @@ func (env *Env) whoSearch(ctx context.Context, server admin, state, filter strin
 	}
 	s, err := env.readStories(ctx, server, "events", state, filter)
 	if err != nil {
-		return fmt.Errorf("cannot search for %s sessions (servers before 0.6 do not support that): %w", state, err)
+		return fmt.Errorf("cannot search for %s sessions: %w", state, err)
 	}
 	env.warnOfStories(&s.Stories)
 	err = env.Show(s, func() {
@@ -99,9 +99,7 @@ func (env *Env) whoAll(ctx context.Context, server admin, subject string) error 
 	if errors.Is(err, errAdminRejects) {
 		return err
 	} else if err != nil {
-		past, _ = env.readStories(ctx, server, "events", "ended", filter) // as release 0.6 offers it
 		env.warn("cannot list denials and refusals: " + text.Printable(err.Error()))
-		env.warn("if the queried server runs release 0.6, it also omits the holders of plain nodes, so name an upgraded one in --server")
 	}
 	env.warnOfStories(&past.Stories)
 	env.past = append([]*clients.Story{}, past.Stories.Stories...)
@@ -200,7 +198,7 @@ func (env *Env) printStories(stories []*clients.Story) {
 	}
 }
 
-// storyOf returns the story of a session for a text output. It returns nil if there is none, as with a server of an earlier release.
+// storyOf returns the story of a session for a text output. It returns nil if there is none.
 func (env *Env) storyOf(ctx context.Context, server admin, id string) *clients.Story {
 	if !env.Output.ForPeople() {
 		return nil

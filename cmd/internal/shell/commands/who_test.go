@@ -202,30 +202,6 @@ func TestClientColumnsKeepTheirPositions(t *testing.T) {
 	}
 }
 
-// Release 0.6 cannot merge incidents, and takes HBase's region servers for a queue.
-func TestWhoAllWithAnEarlierRelease(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch q := r.URL.Query(); {
-		case r.Method != http.MethodGet:
-			t.Errorf("a session was ended: %v", r.URL)
-		case r.URL.Path == "/locks":
-			fmt.Fprint(w, strings.Replace(lineOfTwo, `"recipe":"lock"`, `"recipe":"sequence"`, 1))
-		case q.Get("group") == "incidents":
-			http.Error(w, "cannot group clients", http.StatusBadRequest)
-		case q.Get("state") == "ended":
-			fmt.Fprint(w, `{"stories":[{"session":"0x19","ended_ms":1,"outcome":"expired"}]}`)
-		default:
-			fmt.Fprint(w, `{}`)
-		}
-	}))
-	defer server.Close()
-	h := &cliHarness{t: t}
-	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String()}
-	h.expect("who ann", "session 0x19 of an unknown client expired")
-	h.expect("who /rs", "match no known recipe")
-	h.expect("who /rs -end", "no session was ended")
-}
-
 func TestWhoDeniesAClientOnlyWithACompleteList(t *testing.T) {
 	const similar = `"clients":[{"session":"0x17","address":"10.0.0.10:1","users":["sasl:kafka-connect"]}]`
 	for _, test := range []struct{ subject, list, want string }{

@@ -87,7 +87,7 @@
 - values: {metrics: {enabled: true, serviceMonitor: {relabelings: [{targetLabel: job, replacement: a}]}, prometheusRule: {enabled: true}}}
   has: ['up{job="a",namespace="prod"']
 
-# Values that the chart 0.1 accepted, and with which the pods work
+# Values that a stored Helm release may have, and with which the pods work
 - {values: {configuration: admin.onClientPort=false}, warns: need operator commands}
 - {values: {extraEnvVars: [{name: ZOO_DATA_DIR, value: /bitnami/zookeeper/data}]}, warns: always in /data/data}
 - {values: {metrics: {enabled: true}, configuration: metricsProvider.httpHost=127.0.0.1}, warns: Prometheus scrapes}

@@ -42,7 +42,7 @@ func Start(env *words.Environment) (feature.Parts, error) {
 	s, system := server{env}, env.Runtime.System
 	env.Backups = backup.New(backup.Options{
 		Members: env.Members, Root: system.Root, View: env.View, Leader: s.leader, Release: env.Build.Version,
-		Store: env.Store, FS: env.FS, Clock: env.Runtime.Clock, Sync: s.syncWithLeader,
+		Store: env.Store, FS: env.FS, Clock: env.Runtime.Clock,
 	})
 	role := actors.StandaloneName()
 	if env.Board != nil {
@@ -140,16 +140,6 @@ type server struct{ *words.Environment }
 
 func (s server) connect(ctx context.Context) (*client.Client, error) {
 	return s.Connect(ctx, "127.0.0.1", nil)
-}
-
-// syncWithLeader runs a sync in its own session. It succeeds only if this server's leader has a quorum.
-func (s server) syncWithLeader(ctx context.Context) error {
-	c, err := s.connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return c.Sync(ctx, messages.RootPath)
 }
 
 // leader returns the ensemble's leader as far as this server knows. The id is 0 on a standalone server.

@@ -7,5 +7,5 @@
 // next attempt compares all of them again.
 //
 // A forwarded order passes through a second machine on the chosen server. Both check and fence, because each may reach members that the
-// other cannot, and release 0.3 fences none.
+// other cannot.
 package recoverystep

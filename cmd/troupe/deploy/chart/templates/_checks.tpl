@@ -143,7 +143,7 @@ stop all members first, which keeps their volumes: kubectl delete statefulset {{
 {{- $name := include "troupe.fullname" . -}}
 {{- $namespace := include "troupe.namespace" . -}}
 {{- $running := lookup "apps/v1" "StatefulSet" $namespace $name -}}
-{{- /* The chart 0.1 recorded a null value as an empty one. */ -}}
+{{- /* A stored annotation may have an empty value for a null one. */ -}}
 {{- $quorum := dig "metadata" "annotations" "troupe/quorum" "" $running | replace "enabled= " "enabled=false " -}}
 {{- $fixed := dig "metadata" "annotations" "troupe/fixed" "" (lookup "v1" "ConfigMap" $namespace $name) | replace ",," ",3181," -}}
 {{- if and $running (not $quorum) -}}

@@ -11,7 +11,7 @@
   metrics.service.type metrics.service.port podSecurityContext podSecurityContext.enabled containerSecurityContext
   containerSecurityContext.enabled serviceAccount livenessProbe readinessProbe readinessProbe.enabled
   updateStrategy updateStrategy.type` -}}
-{{- /* These nulls worked with the chart 0.1, and keep the effect that they had there. */ -}}
+{{- /* A stored Helm release may have null for these values, which then means the following. */ -}}
 {{- $fallbacks := dict "image.pullPolicy" "IfNotPresent" "auth.client.required" false "auth.quorum.enabled" false "tls.client.auth" "need"
   "tls.quorum.auth" "need" "preAllocSize" 0 "maxClientCnxns" 0 "autopurge.snapRetainCount" 3 "autopurge.purgeInterval" 0
   "backup.every" "24h" "backup.keep" "14d" "backup.persistence.size" "20Gi" "containerPorts.tls" 3181 "containerPorts.metrics" 9141

@@ -135,7 +135,6 @@ export function memberHealth(member, report) {
   const findings = report?.findings.filter((finding) => finding.member === member.id) ?? [];
   const has = (/** @type {string} */ severity) => findings.some((finding) => finding.severity === severity);
   const is = (/** @type {Verdict} */ verdict, /** @type {string} */ word) => ({ verdict, word, findings });
-  if (member.earlier_release) return is("unknown", "Early 0.1 build");
   if (!member.answered) return is("down", "Unreachable");
   if (member.state === "looking") return is("degraded", "No leader");
   if (member.state === "read-only") return is("degraded", "Read-only");

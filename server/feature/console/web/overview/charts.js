@@ -65,7 +65,7 @@ function Loaded({ hour, only, stale }) {
     </div>
     ${
       silent.length > 0 &&
-      html`<p class="dim">No samples from ${silent.map(nameOf).join(", ")} in this range. A member records none while it is down or runs an early 0.1 build.</p>`
+      html`<p class="dim">No samples from ${silent.map(nameOf).join(", ")} in this range. A member records none while it is down.</p>`
     }
     <${Events} events=${events} cursor=${cursor} nearMs=${Math.max(hour.step_ms, (minutes * minuteMs) / 60)} onCursor=${onCursor} />
   </section>`;

@@ -12,11 +12,11 @@ import { prefix } from "../lib/route.js";
  *   ensemble_id: string, backup: {configured: boolean, last_good: string | null}, findings: Finding[], members: Member[]}} Report
  * @typedef {{code: string, severity: string, member: number, text: string, next: string, path?: string}} Finding
  * @typedef {{id: number, role: string, state: string, addresses: string[] | null, client_address: string, answered: boolean,
- *   earlier_release: boolean, problem: string, lag_zxids: number | null, lag_seconds: number | null, away_seconds: number | null,
+ *   problem: string, lag_zxids: number | null, lag_seconds: number | null, away_seconds: number | null,
  *   in_sync: boolean, facts: Facts | null}} Member
  * @typedef {{admin_address: string, uptime_seconds: number, state: string, state_seconds: number, serving: boolean, phase: string,
  *   sessions: number, ephemerals: number, watches: number | null, connections: number, data_bytes: number, memory_bytes: number,
- *   disks: Disk[] | null, following: {phase: string, leader: string} | null, stages: Stage[] | null, stages_inferred?: boolean,
+ *   disks: Disk[] | null, following: {phase: string, leader: string} | null, stages: Stage[] | null,
  *   log_full: boolean, tree_memory: TreeMemory | null, security?: {open: string[]} | null}} Facts
  * @typedef {{id: string, version: string, place: string, policy: string, roles: string[], state: string, failures: number,
  *   last_error?: string, consumer: {lag: number, lag_seconds: number, failing: boolean, gaps: number} | null}} Stage
@@ -119,7 +119,6 @@ export function roleOf(member) {
     return { role: phases[phase] ?? phase, more: leader, good: phase === "following" };
   }
   if (facts) return { role, more: `for ${span(facts.state_seconds * 1000)}`, good: facts.serving && state !== "read-only" };
-  if (member.earlier_release) return { role, more: "running an early 0.1 build", good: true };
   const since = state === "away" && away ? `unreachable for ${span(away * 1000)}` : state === "away" ? "unreachable" : "not responding";
   return { role: since, more: member.problem, good: false };
 }

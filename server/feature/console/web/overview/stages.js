@@ -62,7 +62,7 @@ function absence(report, id, member) {
   const reported = report.findings.some(
     ({ code, text }) => (code === "stages_differ" || code === "leader_lacks_stage") && text.startsWith(`stage ${id} is enabled`),
   );
-  return { text: member.facts.stages_inferred ? "not running" : "not enabled", look: reported ? "warn" : "dim" };
+  return { text: "not enabled", look: reported ? "warn" : "dim" };
 }
 
 /** @param {Stage} stage */

@@ -37,7 +37,7 @@ export function MemberPage({ query, me, canWrite }) {
       <div class="grid">
         <${Replication} ...${props} />
         ${facts && html`<${Memory} facts=${facts} /><${Disks} facts=${facts} />`}
-        ${!member.answered && !member.earlier_release && html`<${Unreachable} ...${props} />`}
+        ${!member.answered && html`<${Unreachable} ...${props} />`}
       </div>
       <div class="member-pair"><${Leadership} ...${props} /><${Backups} ...${props} /></div>
       <${Charts} members=${[member.id]} />

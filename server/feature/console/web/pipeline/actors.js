@@ -5,7 +5,7 @@ import { html } from "../vendor/preact.js";
 
 /**
  * The response of /console/api/actors, as defined in server/feature/status.
- * @typedef {{member: number, members: number[], problem?: string, earlier?: boolean, state: string, window_seconds: number, nodes: Actor[],
+ * @typedef {{member: number, members: number[], problem?: string, state: string, window_seconds: number, nodes: Actor[],
  *   edges: Edge[], bottleneck: Bottleneck | null, tree: Branch[]}} Actors
  * @typedef {{id: string, label: string, about: string, kind: string, place?: string, peer?: number, step: number, group: boolean,
  *   count: number, state: string, loop: string, messages_per_second: number, requests_per_second: number | null, mailbox: number,

@@ -47,8 +47,8 @@ const causes = /** @type {Record<string, string>} */ ({
 });
 
 /** @param {Actors} actors @returns {{verdict: import("../lib/health.js").Verdict, title: string, text: string}} */
-function diagnose({ problem, earlier, bottleneck, state, nodes, tree }) {
-  if (problem) return { verdict: earlier ? "unknown" : "down", title: earlier ? "Early 0.1 build" : "No data", text: sentence(problem) };
+function diagnose({ problem, bottleneck, state, nodes, tree }) {
+  if (problem) return { verdict: "down", title: "No data", text: sentence(problem) };
   if (bottleneck) {
     const title = `Bottleneck: ${causes[bottleneck.cause] ?? visible(bottleneck.cause)}`;
     return { verdict: "degraded", title, text: sentence(bottleneck.reason) };
