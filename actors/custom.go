@@ -100,13 +100,7 @@ func announceSpawned(ctx actor.Context, env *stage.Env, spawned map[string]*acto
 // connected any client or learner to this prep, so these writes precede all others.
 func sendFirstRequests(ctx actor.Context, env *stage.Env) {
 	for _, s := range env.Options.Stages {
-		first, ok := s.(interface {
-			FirstRequests(*stage.Env) []messages.Request
-		})
-		if !ok {
-			continue
-		}
-		if requests := first.FirstRequests(env); len(requests) > 0 {
+		if requests := s.FirstRequests(env); len(requests) > 0 {
 			ctx.Send(env.Custom.BeforePrep[len(env.Custom.BeforePrep)-1], &messages.Requests{Items: requests})
 		}
 	}

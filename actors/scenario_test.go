@@ -56,7 +56,7 @@ func (s *scene) play(t *testing.T, d *datadriven.TestData) {
 		s.clients[d.CmdArgs[0].Key] = s.dial(old)
 		delete(s.gone, d.CmdArgs[0].Key)
 	case "downgrade":
-		s.options.Keeper.SetMembers(false, false)
+		s.options.Keeper.SetMembers(false)
 	case "hangup":
 		s.clients[d.CmdArgs[0].Key].peer.Hangup()
 	case "pass":

@@ -203,7 +203,7 @@ func (m *member) reachesQuorum() bool {
 func (m *member) showStatus(s peer.Status) {
 	keeper := m.Actors.Keeper
 	was := keeper.Ready()
-	keeper.SetMembers(s.CommonFeatures&messages.FeatureKeeperRelease != 0, s.CommonFeatures&messages.FeatureKeeperEnabled != 0)
+	keeper.SetMembers(s.CommonFeatures&messages.FeatureKeeperEnabled != 0)
 	switch ready := keeper.Ready(); {
 	case ready && !was:
 		m.log.Info().Msg("all members have keeper.compatible=true; ClickHouse Keeper's feature flags are on")
@@ -211,7 +211,9 @@ func (m *member) showStatus(s peer.Status) {
 		m.log.Info().Msg("ClickHouse Keeper's feature flags are off until all members are known to have keeper.compatible=true; " +
 			"troupe status names the missing members")
 	}
-	m.Board.PutPeer(peerStatus(m.Self.ID, m.Alone, s))
+	s.ID = m.Self.ID
+	s.Alone = m.Alone
+	m.Board.PutPeer(s)
 }
 
 func measure(metrics *engine.Metrics, e peer.Measure) {

@@ -18,16 +18,14 @@ type linkGate struct {
 // Credentials implements link.Gate.
 func (g *linkGate) Credentials() *messages.Credentials { return g.own.Load().Credentials }
 
-// JoinToken returns the token with which links prove and check that a learner belongs to the ensemble.
+// JoinToken implements link.Gate.
 func (g *linkGate) JoinToken() string { return g.m.JoinToken }
 
 // Check implements link.Gate.
-func (g *linkGate) Check(other *messages.Credentials) (err error) {
+func (g *linkGate) Check(other *messages.Credentials) error {
 	own := g.own.Load()
-	if other != nil {
-		err = roster.Check(own.Credentials, other)
-		g.m.post(peer.ServerMet{Credentials: other, Err: err})
-	}
+	err := roster.Check(own.Credentials, other)
+	g.m.post(peer.ServerMet{Credentials: other, Err: err})
 	if err == nil && own.Barred != "" {
 		err = errors.New(own.Barred)
 	}

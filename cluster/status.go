@@ -9,58 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
 )
-
-// PeerStatus is what the peer actor tells of this server.
-type PeerStatus struct {
-	ID        messages.ServerID
-	State     messages.ServerState
-	Leader    messages.ServerID   // whom it follows, itself when it leads; 0 while it looks
-	Epoch     uint32              // that the leader has begun, 0 before one is known
-	Members   messages.Membership // in effect, with the addresses in this server's list
-	Round     uint64              // of the last election
-	Elections zab.Tally           // how long elections took, in milliseconds; Count is how many have ended
-	Looking   int64               // how many have begun
-	Transfers int64               // how many leadership transfers it has taken part in
-	SinceUs   int64               // when the state began, monotonic microseconds
-	ReadOnly  bool                // it looks, and serves reads meanwhile
-	Lagging   bool                // it follows a leader, but serves no clients because its data is more than syncLimit old
-	Alone     bool                // it is the only member, and was a server that runs alone before it began to follow a ZooKeeper
-	Candidacy *Candidacy          // of the present search; nil: none has begun, or it is over
-
-	LastEnd *RoleEnd // nil if no role has ended yet
-	// TransferFault is the fault that caused the last of Transfers. It is empty if there was none, or if another server was the leader.
-	TransferFault string
-	// UnsteadyUntilUs is the monotonic time before which this server may fall behind again, because it has just been lagging or
-	// has repeatedly lost its leader.
-	UnsteadyUntilUs int64
-
-	Recovery *messages.RecoveryMark // the last recovery in this server's history; nil: there was none
-
-	Ensemble  messages.EnsembleID // 0 until a quorum has confirmed one
-	Directory messages.DirectoryID
-	Excluded  *Exclusion // nil unless this server is kept from voting or serving
-
-	Moved []messages.Member // the new addresses of members, until a reconfiguration has put them into Members
-
-	KeeperBlockers []KeeperBlocker         // members that are not known to have keeper.compatible=true
-	Features       []messages.FeatureEntry // the last known features of each server; must not be modified
-	// List has the server.N lines, which need not be in effect. It is empty for a server that has joined.
-	List messages.Membership
-	// Founders is how many servers this one waits for to found an ensemble. It is 0 if it knows of an ensemble, or needs only a quorum.
-	Founders int
-}
-
-// Candidacy is what a server brings that looks for a leader.
-type Candidacy struct {
-	Accepted, Current uint32        // epochs: the newest one that it has promised to follow, and that of its history
-	Last              messages.Zxid // where its history ends
-	Abstains          bool          // it has lost data, and doesn't vote
-	Proposed          messages.Membership
-	Standalone        *persistence.StandaloneRun // nil unless its history ends with standalone transactions
-	Doubt             *persistence.Doubt         // nil unless its files fail their checks; the history is then the one that it can read
-}
 
 // Status is all of it, as of about one moment. It is a value and shares nothing that changes.
 type Status struct {

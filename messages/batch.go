@@ -7,7 +7,7 @@ import "iter"
 const BatchBytes = 1 << 20
 
 // MaxTxnBytes is how long a transaction may be that becomes of a request, and a request that goes to the leader, in bytes. A
-// message between servers has room for one of that length beside a batch; servers of earlier releases read 256 MiB.
+// message between servers has room for one of that length beside a batch (pack.MaxBody).
 const MaxTxnBytes = 240 << 20
 
 // Batches cuts a list into parts of at most BatchBytes by the size of each item, one item at least. The parts share the

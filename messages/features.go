@@ -5,7 +5,7 @@ package messages
 type Features uint32
 
 const (
-	// FeatureSeen is set for every member that has connected, whatever its release.
+	// FeatureSeen is set for every member that has connected.
 	FeatureSeen Features = 1 << iota
 	// FeatureKeeperRelease means that the member's release supports ClickHouse Keeper's extensions.
 	FeatureKeeperRelease
@@ -19,13 +19,15 @@ const (
 	FeatureSubtrees
 	// FeatureTLSPort means that the member has a TLS client port or the setting hideClientAddresses; see ChangeRules.TLSPort.
 	FeatureTLSPort
-	// FeatureSubtreeAccess means that the member enforces and preserves the seals and shares of subtrees.
+	// FeatureSubtreeAccess means that the member enforces and preserves the seals and shares of subtrees. A server without
+	// it is refused (UnsupportedRelease).
 	FeatureSubtreeAccess
 	// FeatureFollowerCommit means that the member has the setting followerCommit, and sends or accepts Offer.
 	FeatureFollowerCommit
 	// FeaturePreferred means that the member's own leader.prefer lists it.
 	FeaturePreferred
 	// FeatureMemberLists means that the member treats its server.N lines as a request, and accepts MemberList while it leads.
+	// Every release from 0.8 on sets it, whatever its settings, so it also distinguishes those releases from 0.7.
 	FeatureMemberLists
 )
 
@@ -37,8 +39,8 @@ type FeatureEntry struct {
 	Version Zxid `json:"version"`
 }
 
-// MemberFeatures is exchanged between a leader and a learner that has announced support for it. The leader sends it before LeaderInfo and
-// after each change. The learner replies to the first one, before its EpochAck.
+// MemberFeatures is exchanged between a leader and a learner. The leader sends it before LeaderInfo and after each change. The learner
+// replies to the first one, before its EpochAck.
 type MemberFeatures struct {
 	Own     Features       // of the sender
 	Entries []FeatureEntry // sorted by server id, and never modified

@@ -27,8 +27,7 @@ type EpochAck struct {
 }
 
 // HistoryCheck comes before the learner's history is changed: the leader's transaction of that zxid has that XXH64, 0 if it has none.
-// A learner that has another one there is of another history, and must not go on. It is sent only to learners that say that they
-// know it, see Hello.Knock.
+// A learner that has another one there is of another history, and must not go on.
 type HistoryCheck struct {
 	Zxid Zxid
 	Sum  uint64

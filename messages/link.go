@@ -11,13 +11,13 @@ type Purpose uint8
 const (
 	ForElection Purpose = 1
 	ForLearning Purpose = 2 // dialled by a learner to its leader
-	ForCalls    Purpose = 3 // one Call; earlier releases don't know it, and refuse the link
+	ForCalls    Purpose = 3 // one Call
 )
 
 // Hello is the first message of both sides of a link. Incarnation tells one run of a server's process from another.
 // Knock asks the other side, whose id is larger, to dial back: a pair of servers keeps the link that the larger one dialled. On a link
-// for learning, which nobody dials back, it says that the learner knows HistoryCheck. To is 0 on a link for a call to whoever is there,
-// and From if the caller has no id yet.
+// for learning, which nobody dials back, it is always set, because a leader of 0.7 otherwise sends no HistoryCheck. To is 0 on a link for a
+// call to whoever is there, and From if the caller has no id yet.
 type Hello struct {
 	Protocol    uint32
 	Purpose     Purpose

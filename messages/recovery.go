@@ -76,7 +76,7 @@ func (m *RecoveryMark) Continues(other *RecoveryMark) bool {
 		return true
 	case m == nil:
 		return false
-	case len(m.Earlier) == 0 && m.LastEpoch >= other.Epoch: // written by a release that did not record earlier recoveries
+	case len(m.Earlier) == 0 && m.LastEpoch >= other.Epoch: // a stored mark may lack the list of earlier recoveries
 		return true
 	}
 	return slices.ContainsFunc(m.Forks(), func(f RecoveryFork) bool { return f.Epoch == other.Epoch })

@@ -39,7 +39,7 @@ func (k TxnKind) String() string {
 // clock, but for the transactions of OpPut: so it doesn't always rise with the zxid. See Made.
 //
 // Keeper's operations never appear in a transaction, neither in TxnHeader.Op nor in MultiOp.Op. They are recorded as the ZooKeeper
-// operations that have the same effect, so every reader of transactions understands them, including older releases:
+// operations that have the same effect, so every reader of transactions understands them:
 //
 //   - OpCreateIfNotExists that creates a node is OpCreate, or OpCreateContainer if it has the container flag.
 //   - OpTryRemove that deletes a node is OpDelete.

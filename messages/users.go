@@ -9,8 +9,7 @@ const (
 	UsersTablePath = UsersPath + "/table"
 )
 
-// SubtreesPath is the node that records which user owns which subtree. It is separate from the table of users, because a member that runs
-// 0.3 drops unknown fields when it changes that table.
+// SubtreesPath is the node that records which user owns which subtree.
 const SubtreesPath = UsersPath + "/subtrees"
 
 // The nodes that hold the limits on clients, which are protected like the stored users. They exist once a limit has been added.

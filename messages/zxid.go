@@ -49,7 +49,7 @@ func (c ConnID) String() string { return fmt.Sprintf("c%d", uint64(c)) }
 type RequestID uint64
 
 // ProvisionalBit is inverted in the request id of a Completion that the leader has not confirmed yet. A server's ids are consecutive, so no
-// request waits under the resulting id, and earlier releases discard the completion.
+// request waits under the resulting id, and a server that does not know the bit discards the completion.
 const ProvisionalBit RequestID = 1 << 63
 
 // ServerID is the id of an ensemble member: 1 to 255, 254 with extended types. A standalone server uses 1 in

@@ -37,7 +37,7 @@ func (r DoubtReason) HidesFiles() bool { return r == DoubtInaccessible || r == D
 // can read. It is never stored, so it ends with its cause.
 type Doubt struct {
 	Err               error         // the cause and its remedy
-	Why               DoubtReason   // set it with WithReason, and read it with Reason
+	Reason            DoubtReason   // the most serious one
 	Accepted, Current uint32        // the epochs; for a lost one, the lower bound that the history gives
 	Last              messages.Zxid // the end of the history that can be read
 	Recorded          messages.Zxid // the log is known to have reached at least this zxid
@@ -45,42 +45,10 @@ type Doubt struct {
 	Unrecorded        bool          // that record is lost, so the log may have been longer than Last
 	// Mark is that of the last recovery from quorum loss in the readable history, or nil.
 	Mark *messages.RecoveryMark
-
-	// These fields summarize Reason for programs that predate it.
-	Usable      bool // see DoubtReason.HistoryLoads
-	Blocked     bool // see DoubtReason.HidesFiles
-	Renewable   bool // DoubtPromiseLost
-	Replaceable bool // DoubtLogElsewhere
-}
-
-// WithReason returns a copy of the doubt with the given reason.
-func (d *Doubt) WithReason(r DoubtReason) *Doubt {
-	c := *d
-	c.Why = r
-	c.Usable, c.Blocked = r.HistoryLoads(), r.HidesFiles()
-	c.Renewable, c.Replaceable = r == DoubtPromiseLost, r == DoubtLogElsewhere
-	return &c
-}
-
-// Reason returns why the member doubts its files. If only the summary is set, it returns the closest reason.
-func (d *Doubt) Reason() DoubtReason {
-	switch {
-	case d.Why != "":
-		return d.Why
-	case d.Blocked && d.Replaceable:
-		return DoubtLogElsewhere
-	case d.Blocked:
-		return DoubtInaccessible
-	case d.Renewable:
-		return DoubtPromiseLost
-	case d.Usable:
-		return DoubtLogShort
-	}
-	return DoubtHistoryDamaged
 }
 
 // NeedsOperator reports whether the server must leave its files unchanged even if there is a leader.
-func (d *Doubt) NeedsOperator() bool { return d.Reason() == DoubtInaccessible }
+func (d *Doubt) NeedsOperator() bool { return d.Reason == DoubtInaccessible }
 
 // Error returns the text of the cause.
 func (d *Doubt) Error() string { return d.Err.Error() }

@@ -30,12 +30,12 @@ type Identity struct {
 	Trusted bool `json:"trusted"`
 	// SupersededBy is an older ensemble that lists this server as a member; 0 if none is known.
 	SupersededBy messages.EnsembleID `json:"superseded_by,omitempty"`
-	// OlderDisplaced is true if the remaining servers of that older ensemble are too few to elect a leader. Earlier releases ignore it.
+	// OlderDisplaced is true if the remaining servers of that older ensemble are too few to elect a leader.
 	OlderDisplaced bool `json:"older_displaced,omitempty"`
 	// Indispensable is true if no transaction could be committed without this directory when it last served, for example because it ran
-	// standalone. Earlier releases ignore it.
+	// standalone.
 	Indispensable bool `json:"indispensable,omitempty"`
-	// Features lists the last known features of the ensemble's servers. Earlier releases ignore it.
+	// Features lists the last known features of the ensemble's servers.
 	Features []messages.FeatureEntry `json:"features,omitempty"`
 }
 
@@ -92,7 +92,7 @@ func (s *Store) loadIdentity() error {
 		s.identityText = string(text)
 	}
 	switch {
-	case !found: // a new directory, or a directory written by a release that predates identity files
+	case !found: // a new directory, or one that was stored without an identity file
 		id.Member = !s.dir.Fresh && s.dir.small.Has(CurrentEpochFile)
 	case !s.dir.owns(id): // the data was removed, but this file remained
 		id = Identity{}

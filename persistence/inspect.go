@@ -161,7 +161,8 @@ func (in *inspection) doubt() error {
 	doubt := Doubt{Err: in.cause(reason), Last: in.last, Recorded: messages.Zxid(in.end.Last), Closed: in.end.Closed, Mark: in.mark}
 	doubt.Unrecorded = in.Relevant().LogEnd != startup.Intact
 	doubt.Accepted, doubt.Current = in.epochs()
-	return doubt.WithReason(DoubtReason(reason))
+	doubt.Reason = DoubtReason(reason)
+	return &doubt
 }
 
 // copyRemedy is the remedy for a member that has lost data. Only a leader proves that the member's remaining data is not the best copy.

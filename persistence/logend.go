@@ -39,7 +39,7 @@ func GiveUpLogEnd(fsys disk.FS, dataDir string) error {
 // otherLog returns the directory that held the log before dataLogDir was changed, or "" if it was not changed.
 func (d *DataDir) otherLog(end logend.End) string {
 	dir := end.Dir
-	if dir == "" { // the file is missing, as with older releases: assume the default location
+	if dir == "" { // the directory was stored without that file: assume the default location
 		dir = path.Join(d.o.DataDir, ownFolder, logFolder)
 	}
 	if dir == d.LogDir {

@@ -305,7 +305,7 @@ func TestJoinedMemberLeavesLogBehind(t *testing.T) {
 		s, err := OpenStore(l.o)
 		disktest.Must(t, err)
 		doubt := wantDoubt(t, s)
-		if doubt.Usable || !doubt.Blocked {
+		if doubt.Reason.HistoryLoads() || !doubt.Reason.HidesFiles() {
 			t.Errorf("%v: a recovery may ignore the former log", dirs)
 		}
 		disktest.Must(t, errors.Join(s.Repair(doubt, 8), s.Reopen()))
@@ -333,7 +333,7 @@ func TestEpochLostWhileLogIsAway(t *testing.T) {
 	_ = wantDoubt(t, s)
 	disktest.Must(t, m.Remove(s.dir.small.Path(AcceptedEpochFile)))
 	moveLog(t, m, "/away", "/fast/troupe/log")
-	if doubt := wantDoubt(t, s); !doubt.Renewable {
+	if doubt := wantDoubt(t, s); doubt.Reason != DoubtPromiseLost {
 		t.Errorf("got %v, want a lost epoch", doubt)
 	}
 }

@@ -18,7 +18,7 @@ import (
 //	origin       written                                               a leader's request to discard
 //	ensemble     when the server has an established leader's history   is carried out
 //	standalone   before a standalone run, or at the next member start  is refused
-//	(no file)    an earlier release may have run in either mode        is carried out after the tree is saved aside
+//	(no file)    the server may have run in either mode                is carried out after the tree is saved aside
 
 const (
 	// asideDir is the directory for trees that were saved before a leader replaced them. The server never removes them.
@@ -63,7 +63,7 @@ func (s *Store) findRun(r *Recovered) (run *StandaloneRun, recorded bool, err er
 	if err != nil {
 		return nil, false, err
 	}
-	// An earlier release does not update the file. A transaction from a later leader shows that an ensemble has adopted the history.
+	// The file may be outdated. A transaction from a later leader shows that an ensemble has adopted the history.
 	last := r.Tree.LastZxid()
 	if kind == standaloneOrigin && (current <= stored.Epoch || last.Epoch() != current) {
 		return &stored, true, nil
@@ -113,7 +113,7 @@ func (s *Store) BeginStandalone(r *Recovered) error {
 	}
 	err = s.dir.writeOrigin(standaloneOrigin, *run)
 	if kind, _, _ := s.dir.readOrigin(); errors.Is(err, disk.ErrFull) && kind == "" {
-		return nil // a standalone server that an earlier release has run must still start; its origin remains unknown
+		return nil // a standalone server without the file must still start; its origin remains unknown
 	}
 	return err
 }
@@ -152,9 +152,9 @@ func (s *Store) Replicated() error {
 	return s.dir.writeOrigin(ensembleOrigin, StandaloneRun{})
 }
 
-// saveAside saves the tree before a leader truncates or replaces a history that an earlier release may have written standalone. The copy
-// is a data directory of its own, so a standalone server can serve it. saveAside does nothing if the origin of the history is known,
-// and saves a history only once.
+// saveAside saves the tree before a leader truncates or replaces a history that has no file "origin", and so may have been written
+// standalone. The copy is a data directory of its own, so a standalone server can serve it. saveAside does nothing if the origin of the
+// history is known, and saves a history only once.
 func (s *Store) saveAside(r *Recovered) error {
 	kind, _, err := s.dir.readOrigin()
 	if err != nil || kind == ensembleOrigin || !s.Identity().Member || hasInitialNodes(r.Tree) {
@@ -175,7 +175,7 @@ func (s *Store) saveAside(r *Recovered) error {
 		return fmt.Errorf("save the tree in %s before the leader's data replaces it (a member that never ran standalone can be reset "+
 			"instead): %w", dataDir, err)
 	}
-	s.o.Notice(fmt.Sprintf("the leader's data replaces data that release 0.1 wrote, so the previous tree was saved in %s; if this "+
+	s.o.Notice(fmt.Sprintf("the leader's data replaces data of unknown origin, so the previous tree was saved in %s; if this "+
 		"member has run standalone, start a standalone server with that dataDir to read those writes, and otherwise delete it", dataDir))
 	return s.dir.writeOrigin(ensembleOrigin, StandaloneRun{})
 }

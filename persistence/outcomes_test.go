@@ -92,9 +92,9 @@ func outcome(o StoreOptions) string {
 		err = s.BeginStandalone(r)
 	}
 	switch doubt, waits := errors.AsType[*Doubt](err); {
-	case waits && doubt.Blocked:
+	case waits && doubt.Reason.HidesFiles():
 		return fmt.Sprintf("blocked %d", uint64(doubt.Last))
-	case waits && doubt.Usable:
+	case waits && doubt.Reason.HistoryLoads():
 		return fmt.Sprintf("offers %d", uint64(doubt.Last))
 	case waits:
 		return fmt.Sprintf("waits %d", uint64(doubt.Last))

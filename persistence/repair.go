@@ -46,7 +46,7 @@ func (s *Store) Repair(cause error, renewal uint64) error {
 // Salvage is like Repair for a Doubt whose history loads, but keeps the history. Unless the reason is DoubtPromiseLost, the directory votes
 // only after it has synchronized or executed a recovery order. Reopen must follow.
 func (s *Store) Salvage(doubt *Doubt, renewal uint64) error {
-	switch reason := doubt.Reason(); {
+	switch reason := doubt.Reason; {
 	case reason == DoubtPromiseLost:
 		return s.giveUp(lostPromises, doubt, renewal)
 	case reason.HistoryLoads():

@@ -42,7 +42,7 @@ func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stoppe
 		return nil, err
 	}
 	t, in, err := s.read(func(Progress) {})
-	if doubt, ok := errors.AsType[*Doubt](err); ok && doubt.Reason().HistoryLoads() {
+	if doubt, ok := errors.AsType[*Doubt](err); ok && doubt.Reason.HistoryLoads() {
 		s.Doubt, err = doubt, nil
 	}
 	if err == nil {

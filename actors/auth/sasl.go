@@ -102,7 +102,7 @@ func (s *SASL) Login(user, password string) (ids []messages.Identity, known bool
 		return nil, false
 	}
 	known, correct := checker.CheckPassword(user, password)
-	if known && !correct { // earlier releases stored the byte order mark of a password file, which commands no longer send
+	if known && !correct { // a stored hash may include the byte order mark of a password file, which commands do not send
 		_, correct = checker.CheckPassword(user, "\ufeff"+password)
 	}
 	if !correct {

@@ -59,8 +59,8 @@ func (x *X509) id(cert *x509.Certificate) (string, error) {
 // valid in a distinguished name, and that SubjectName never returns.
 const unnamedPrefix = "OID.2.5.29.17="
 
-// sharedID is the identity that ZooKeeper and earlier releases give to all certificates without a subject. Those keep it as a second
-// identity, so that existing ACLs admit them under a leader of any release.
+// sharedID is the identity that ZooKeeper gives to all certificates without a subject. Those keep it as a second identity, so that stored
+// ACLs with it still admit them.
 var sharedID = messages.Identity{Scheme: SchemeX509}
 
 func isUnnamed(id messages.Identity) bool {

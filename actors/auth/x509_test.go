@@ -137,7 +137,7 @@ func TestCertificatesWithoutASubjectHaveTheirOwnIdentities(t *testing.T) {
 			RawSubject: []byte{0x30, 0}, RawSubjectPublicKeyInfo: []byte(key),
 			Extensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 17}, Value: value}},
 		}}, nil)
-		if err != nil || !x.ValidID(ids[0].ID) || ids[1] != sharedID { // a leader of an earlier release only compares the ids
+		if err != nil || !x.ValidID(ids[0].ID) || ids[1] != sharedID { // a stored ACL may name the shared id
 			t.Fatalf("%v, %v", ids, err)
 		}
 		r := &Registry{providers: map[string]Provider{SchemeX509: x}, limits: DefaultLimits()}

@@ -9,13 +9,13 @@ import "slices"
 // The first condition binds the current leader. The second binds every later one, because a new leader gives each session a full timeout.
 // There are two kinds of confirmations:
 //
-//   - Zab's heartbeats confirm all touches up to some time (engine.Lease.ConfirmTouches), with leaders of every version. They do
-//     not show that the session was still alive, so they count only while its lease lasts.
+//   - Zab's heartbeats confirm all touches up to some time (engine.Lease.ConfirmTouches). They do not show that the session was still
+//     alive, so they count only while its lease lasts.
 //   - A lease is overdue after T/2. The connection then requests a renewal (actors/session/actor_renewal.go), which the leader grants only
 //     to a live session. A renewal does not wait behind proposals or for TCP's backoff, and it also restores a lease that has ended.
 //
-// A leader up to release 0.4, or without a failure detector, grants no renewals. Its heartbeats therefore count at any time, and T is at
-// least two ticks, because they may be half a tick apart. An expiry then ends the connection only when its commit arrives.
+// A leader without a failure detector grants no renewals. Its heartbeats therefore count at any time, and T is at least two ticks, because
+// they may be half a tick apart. An expiry then ends the connection only when its commit arrives.
 //
 // Requests wait while the session has no lease. A member that is cut off should disconnect the client before that, so that it can continue
 // elsewhere. The connection is closed once the lease has been overdue for T/4, but not within 7T/12 of the last contact with the leader.

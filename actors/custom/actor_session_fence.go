@@ -131,7 +131,7 @@ func (a *wrapperActor) findOldSessions() {
 	sole := env.Role == stage.RoleStandalone ||
 		env.Role == stage.RoleLeader && !a.stage.RunsOn(stage.RoleFollower) && !a.stage.RunsOn(stage.RoleObserver)
 	for _, id := range found {
-		// The sessions of server 255 start with 0, or with 255 if an earlier release has created them.
+		// The sessions of server 255 start with 0, but stored ones may start with 255.
 		if sole || messages.ServerID(uint64(id)>>56)%messages.MaxServerID == env.Options.SessionServer%messages.MaxServerID {
 			a.fence.add(id)
 		}

@@ -46,8 +46,7 @@ func (t Timelines) with(f fork) Timelines {
 	return Timelines{slices.Insert(slices.Clone(t.forks), at, f)}
 }
 
-// timelinesOf derives the timelines from a tree. It needs no record of its own, so all members have the same result, even if a member of
-// an earlier release carried out the restore or the recovery.
+// timelinesOf derives the timelines from a tree. It needs no record of its own, so all members have the same result.
 func timelinesOf(t *tree.Tree) (all Timelines) {
 	origin := originOf(t)
 	if origin != 0 {

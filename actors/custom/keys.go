@@ -250,7 +250,7 @@ func (s Active) SharedSettings() map[string]string {
 	shared := map[string]string{}
 	for _, k := range s.Keys {
 		value := s.Settings.values[k.Name]
-		unset := k.Name == plainKey && value == any(false) // members of earlier releases lack this key, and behave the same
+		unset := k.Name == plainKey && value == any(false) // 0.7 omits the default too, and members compare the results
 		if !k.PerMember && !unset {
 			shared[k.Name] = fmt.Sprint(value)
 		}

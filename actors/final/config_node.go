@@ -19,7 +19,7 @@ var (
 //
 //   - The Java client up to 3.9 rejects a line with a second semicolon, and Flink exits on that error.
 //   - Curator connects to the addresses that it finds, so a TLS client must not find plaintext ports, or only some of the members.
-//   - Older releases of Curator replace each name by its IP address, for which a member's certificate may not be valid.
+//   - Some versions of Curator replace each name by its IP address, for which a member's certificate may not be valid.
 //
 // The tree keeps the complete lines, which members, backups and Troupe's own client read.
 func (enc *encoder) shownConfig(c *connState, stored []byte) []byte {

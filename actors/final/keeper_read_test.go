@@ -158,7 +158,7 @@ func TestKeeperNodes(t *testing.T) {
 	k.apply(&messages.SetACLTxn{Path: messages.RootPath, ACL: messages.WorldACL(messages.PermAdmin)})
 	k.apply(&messages.SetACLTxn{Path: messages.ConfigPath, ACL: messages.WorldACL(messages.PermAdmin)})
 	k.want(k.get("/keeper/config"), messages.ErrNoAuth)
-	k.f.keeper.SetMembers(true, false)
+	k.f.keeper.SetMembers(false)
 	k.want(k.names("/keeper"), "config max_request_size")
 	k.want(k.get("/keeper/feature_flags"), messages.ErrNoNode)
 	k.want(k.get("/keeper/api_version"), messages.ErrNoNode)
@@ -172,7 +172,7 @@ func TestStoredNodesAtKeeperPaths(t *testing.T) {
 	k.want(k.get("/keeper/feature_flags"), "\xff\xff")
 	k.want(k.get("/keeper/mine"), "stored")
 	k.want(k.names("/"), "keeper zookeeper")
-	k.f.keeper.SetMembers(false, false)
+	k.f.keeper.SetMembers(false)
 	k.want(k.get("/keeper/feature_flags"), messages.ErrNoNode)
 	k.keeper = false
 	k.want(k.get("/keeper/feature_flags"), "stored")

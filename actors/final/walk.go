@@ -3,7 +3,6 @@ package final
 import (
 	"bytes"
 	"encoding/binary"
-	"math"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -157,7 +156,7 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	}
 	s.nodes--
 	s.work -= len(path) / bytesPerWork
-	if !s.mayRead(n) || s.wouldTruncate(n) {
+	if !s.mayRead(n) {
 		s.seen++
 		s.walker.Skip()
 		switch {
@@ -203,12 +202,6 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	s.seen++
 	s.appendNode(path, n, &stat, data)
 	return s.hasBudget()
-}
-
-// wouldTruncate reports whether the walk is an export by an earlier release, which would silently cut the node's count of creates to 31
-// bits. That client is told that it cannot read the node.
-func (s *walkStep) wouldTruncate(n tree.Node) bool {
-	return !s.q.LongCreates && s.q.Data && s.q.ACL && n.Creates64() > math.MaxInt32
 }
 
 // hasBudget reports whether the step may visit another node.

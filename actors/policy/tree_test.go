@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A client of ZooKeeper or of an earlier release can create nodes at the tables' paths, but not with the ACL of the user store.
+// A client of ZooKeeper can create nodes at the tables' paths, but not with the ACL of the user store.
 func TestOnlyTablesOfTheUserStoreCount(t *testing.T) {
 	for creator, want := range map[messages.Identity]bool{messages.UserStore(): true, {Scheme: "sasl", ID: "red"}: false} {
 		nodes, acl := tree.New(), []messages.ACL{{Perms: messages.PermAll, ID: creator}}

@@ -49,7 +49,7 @@ func (d *kit) wantInMulti(want messages.ErrCode, ops ...jute.MultiOp) {
 	}
 }
 
-// Older releases and all readers of the log depend on this.
+// All readers of the log depend on this.
 func TestKeeperWritesAreRecordedAsZooKeeperOperations(t *testing.T) {
 	d := keeperKit(t)
 	for _, c := range []struct {
@@ -83,7 +83,7 @@ func TestKeeperWritesAreRecordedAsZooKeeperOperations(t *testing.T) {
 
 func TestKeeperWritesNeedAllMembers(t *testing.T) {
 	without, mixed := newKit(t, stage.PrepOptions{}), keeperKit(t)
-	mixed.prep.opts.Keeper.SetMembers(true, false)
+	mixed.prep.opts.Keeper.SetMembers(false)
 	for _, op := range keeperWrites("/a") {
 		without.want(messages.ErrUnimplemented, op)
 		without.wantInMulti(messages.ErrMarshalling, op)

@@ -52,7 +52,7 @@ func (a *prepActor) writeMembers() {
 	members := a.env.Ensemble.Members
 	enabled := a.env.Options.Prep.ReconfigEnabled
 	text, committed := a.membersInTree()
-	asItIs := a.env.Ensemble.EarlierRelease
+	asItIs := a.env.Ensemble.LacksLists
 	if enabled {
 		asItIs = text == "" && members.Version != 0
 	}

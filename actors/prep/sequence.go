@@ -11,8 +11,8 @@ import (
 // A parent's count of creates is its next sequence number. In ZooKeeper the stored count stops at 2³¹-1, while the count of pending
 // creates wraps to negative numbers. Prep does the same unless every member has keeper.compatible, in which case the count continues.
 //
-// A count that is already above 2³¹-1 keeps rising with ordinary creates in either case: no earlier release can hold such a tree. Its
-// numbers are issued only while every member has the setting.
+// A count that is already above 2³¹-1 keeps rising with ordinary creates in either case. Its numbers are issued only while every member has
+// the setting.
 
 // maxPutCreates is the highest count that a put may set. It leaves more numbers than can ever be used.
 const maxPutCreates = 1 << 62

@@ -63,7 +63,7 @@ func TestSequenceNumbersContinue(t *testing.T) {
 func TestSequenceNumbersStop(t *testing.T) {
 	for _, applied := range []bool{false, true} {
 		k := stage.NewKeeper(true)
-		k.SetMembers(true, false)
+		k.SetMembers(false)
 		d := counting(t, k, math.MaxInt32-1)
 		d.wantNumbers("/q/a-", math.MaxInt32-1, math.MaxInt32, math.MinInt32)
 		d.apply()
@@ -72,12 +72,12 @@ func TestSequenceNumbersStop(t *testing.T) {
 			t.Errorf("a put beyond the limit: %v", code)
 		}
 		if slices.ContainsFunc(d.all, func(p messages.Proposal) bool { return p.Encoded[1] != 1 }) {
-			t.Error("a transaction has a version that earlier releases cannot read")
+			t.Error("a transaction has the version for counts above 2³¹-1")
 		}
 		if applied {
 			d.apply()
 		}
-		k.SetMembers(true, true)
+		k.SetMembers(true)
 		d.wantNumbers("/q/b-", 1<<31, 1<<31+1)
 	}
 }
@@ -87,14 +87,14 @@ func TestLongSequenceNumbersNeedTheSetting(t *testing.T) {
 	d := counting(t, k, 1<<32)
 	var logged string
 	d.prep.OnLimit(func(_ *messages.Request, err error) { logged = err.Error() })
-	k.SetMembers(true, false)
+	k.SetMembers(false)
 	code := d.create("/q/n-", stage.FlagSequential)
 	if code != messages.ErrBadArguments || !strings.Contains(logged, "/q") || !strings.Contains(logged, "keeper.compatible") {
 		t.Errorf("got %v, and logged %q", code, logged)
 	}
 	d.mustCreate("/q/plain")
 	d.apply()
-	k.SetMembers(true, true)
+	k.SetMembers(true)
 	d.wantNumbers("/q/n-", 1<<32+1)
 	if code := d.putCount("/q", math.MaxInt64); code != messages.ErrBadArguments {
 		t.Errorf("a count that would overflow: %v", code)

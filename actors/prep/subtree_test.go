@@ -94,7 +94,7 @@ func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
 	d.wantACL(open, "/redder", "/open")
 }
 
-// A client of ZooKeeper or of an earlier release can create a node at the table's path, but not with the ACL of the user store.
+// A client of ZooKeeper can create a node at the table's path, but not with the ACL of the user store.
 func TestSubtreeTableOfAClientHasNoEffect(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
 	d.as(messages.UserStore()).wantAll(messages.ErrOK, d.replaceACL(messages.SubtreesPath, policy.Private("red")))

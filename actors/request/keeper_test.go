@@ -23,7 +23,7 @@ func TestKeeperWritesAreForwardedOnlyIfAllMembersSupportThem(t *testing.T) {
 		if _, preps, _ := sent(t, p); len(preps) != 2 || preps[0].Op != messages.OpCreateSession || preps[1].Op != op || preps[1].Local {
 			t.Errorf("%v: prep got %v, want the upgrade of the session and then the write", op, preps)
 		}
-		p.keeper.SetMembers(false, false)
+		p.keeper.SetMembers(false)
 		p.Requests(ofConn1(id, op, body))
 		_, preps, out := sent(t, p)
 		done := actortest.Sent[*messages.Completions](out, messages.SlotCommit)
@@ -55,7 +55,7 @@ func TestOtherWritesAreForwardedWhileAMemberLacksKeepersOperations(t *testing.T)
 	for op, body := range map[messages.OpCode][]byte{messages.OpMulti: multi(messages.OpCreate), set: multi(messages.OpCreateIfNotExists)} {
 		p := newMember()
 		p.keeper = stage.NewKeeper(true)
-		p.keeper.SetMembers(false, false)
+		p.keeper.SetMembers(false)
 		p.Requests(ofConn1(7, op, body))
 		if _, preps, _ := sent(t, p); len(preps) != 1 {
 			t.Errorf("%v: prep got %v", op, preps)

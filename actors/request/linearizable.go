@@ -23,7 +23,7 @@ func (p *Processor) confirmLeader(r *messages.Request) {
 	p.toCommit(r)
 	op := r.Op
 	if op.IsKeeper() {
-		op = messages.OpGetChildren2 // a leader of an earlier release confirms only the reads that it knows
+		op = messages.OpGetChildren2 // the leader's stages would take a Keeper operation without its body for a malformed one
 	}
 	p.toPrep(&messages.Request{
 		Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Xid: r.Xid, Op: op, Local: r.Local, Fresh: true,

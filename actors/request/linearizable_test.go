@@ -77,7 +77,7 @@ func TestReadOnlyServerRejectsLinearizableReads(t *testing.T) {
 	}
 }
 
-// A leader of an earlier release would treat an unknown operation as a failed write.
+// The leader's stages would take a Keeper operation without its body for a malformed one.
 func TestLinearizableListingAsksWithKnownOperation(t *testing.T) {
 	p := newMember()
 	p.Requests(linearizableBatch(messages.OpListWithOptions))

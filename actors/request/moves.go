@@ -24,7 +24,7 @@ func (s movedSession) reason() string {
 	if s.certain {
 		return "the session has moved to another member"
 	}
-	return "the new leader cannot tell which sessions have moved, because a member has restarted or runs release 0.1"
+	return "the new leader cannot tell which sessions have moved, because a member has restarted"
 }
 
 // sessionsMoved records the connections whose sessions may be attached elsewhere. A local session cannot move.

@@ -99,7 +99,7 @@ func TestRequestOfTheMaximumSizeIsForwarded(t *testing.T) {
 func TestOtherWritesDoNotDependOnKeeperSupport(t *testing.T) {
 	p := newMember()
 	p.keeper = stage.NewKeeper(true)
-	p.keeper.SetMembers(false, false)
+	p.keeper.SetMembers(false)
 	p.Requests(batchOf(set))
 	wantSent(t, p, "commit: setData#1001", "prep: setData#1001")
 

@@ -15,8 +15,8 @@ import (
 //
 //	connection → learner's tracker → election actor ── election link ──→ election actor → leader's tracker
 //
-// The election link carries no data, and it is dialed again after a short silence. Requests and replies may be lost, and leaders up to
-// release 0.4 get none.
+// The election link carries no data, and it is dialed again after a short silence. Requests and replies may be lost, and a leader without a
+// failure detector gets none.
 
 // A learner drops further requests while maxUnanswered have no reply, so that their repetitions cannot overflow the election link. It
 // takes them for lost after unansweredMs.

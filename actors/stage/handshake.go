@@ -49,7 +49,7 @@ func Barrier(r *messages.Request) messages.Request {
 	}
 }
 
-// barrierBody is the body of a sync of the path "/", followed by a marker that earlier releases and ZooKeeper ignore.
+// barrierBody is the body of a sync of the path "/", followed by a marker that ZooKeeper ignores.
 const barrierBody = "\x00\x00\x00\x01/troupe:barrier"
 
 // IsBarrier reports whether a request is the sync of a reconnect, which has to wait only for the proposals of its own session.

@@ -9,11 +9,11 @@ import (
 // Keeper reports whether ClickHouse Keeper's extensions of the protocol may be used. All stages of a server share one value, which is
 // safe for concurrent use. A nil Keeper reports false for everything.
 //
-// Ready and Upgraded can change in both directions while the server runs. They are up to date before a role serves its first client.
+// Ready can change in both directions while the server runs. It is up to date before a role serves its first client.
 type Keeper struct {
 	enabled bool
-	// The fields are negated so that a standalone server, which has no other members, needs no call of SetMembers.
-	outdated, incapable atomic.Bool
+	// The field is negated so that a standalone server, which has no other members, needs no call of SetMembers.
+	incapable atomic.Bool
 }
 
 // NewKeeper returns the Keeper of a standalone server whose setting keeper.compatible has the given value.
@@ -25,18 +25,13 @@ func (k *Keeper) Enabled() bool { return k != nil && k.enabled }
 // Knows reports whether this server accepts an operation from a client.
 func (k *Keeper) Knows(op messages.OpCode) bool { return op.Known() || op.IsKeeper() && k.Enabled() }
 
-// Ready reports whether every member of the ensemble, including observers, supports the extensions and has the setting.
+// Ready reports whether every member of the ensemble, including observers, has the setting.
 func (k *Keeper) Ready() bool { return k.Enabled() && !k.incapable.Load() }
 
-// Upgraded reports whether every member of the ensemble runs a release that supports the extensions, with or without the setting.
-func (k *Keeper) Upgraded() bool { return k != nil && !k.outdated.Load() }
-
-// SetMembers records whether all members run a release that supports the extensions, and whether all of them have the setting. It does
-// nothing if k is nil.
-func (k *Keeper) SetMembers(upgraded, enabled bool) {
+// SetMembers records whether all members have the setting. It does nothing if k is nil.
+func (k *Keeper) SetMembers(enabled bool) {
 	if k != nil {
-		k.incapable.Store(!upgraded || !enabled)
-		k.outdated.Store(!upgraded)
+		k.incapable.Store(!enabled)
 	}
 }
 

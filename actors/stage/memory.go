@@ -15,8 +15,8 @@ var memoryRejection = messages.Rejection{
 	Stage: "prep (memory limit)", Reason: "the tree is full; delete nodes, or raise maxTreeMemory on the servers",
 }
 
-// RejectForMemory turns a completion with the code ErrOutOfMemory into one with ErrQuotaExceeded and a reason. A member that runs an
-// earlier release passes any code on, and no ZooKeeper client knows the first. Other members choose a code for each client.
+// RejectForMemory turns a completion with the code ErrOutOfMemory into one with ErrQuotaExceeded and a reason. Members exchange that form,
+// and the client's member then chooses a code, because no ZooKeeper client knows the first.
 func RejectForMemory(c *messages.Completion) {
 	*c = withCode(c, messages.ErrQuotaExceeded)
 	c.Rejection = &memoryRejection

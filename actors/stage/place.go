@@ -1,6 +1,10 @@
 package stage
 
-import "github.com/asynkron/protoactor-go/actor"
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // Custom is a custom stage as the pipeline sees it. custom.Active implements it.
 type Custom interface {
@@ -10,6 +14,8 @@ type Custom interface {
 	// Wrapper returns the constructor of the actor that sits between the pipeline and the stage. `index` is the stage's position among the
 	// stages at its hook point.
 	Wrapper(index int) func(env *Env) actor.Actor
+	// FirstRequests returns the writes that a new leader must pass to prep before those of any client.
+	FirstRequests(env *Env) []messages.Request
 }
 
 // Place is a hook point: the position of a custom stage in the pipeline.

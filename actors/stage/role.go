@@ -38,6 +38,6 @@ type Ensemble struct {
 	Members messages.Membership // the membership at the start of the leader's epoch
 	// Quorum reports whether the servers form a quorum of m. It returns an error if m has no valid quorum rule.
 	Quorum func(m messages.Membership, servers []messages.ServerID) (bool, error)
-	// EarlierRelease is true if a member was last seen with release 0.7.
-	EarlierRelease bool
+	// LacksLists is true if a member was last seen without messages.FeatureMemberLists, which means that it runs 0.7.
+	LacksLists bool
 }

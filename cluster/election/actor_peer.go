@@ -195,7 +195,8 @@ func (a *electionPeerActor) notification(ctx actor.Context, n *messages.Notifica
 	}
 }
 
-// detectorMessage passes on a message of the failure detectors. One that finds no link, or a link to an earlier release, is dropped.
+// detectorMessage passes on a message of the failure detectors. One that finds no link, or a link to a member without a detector, is
+// dropped.
 func (a *electionPeerActor) detectorMessage(ctx actor.Context, msg any) {
 	switch from := senderOf(msg); {
 	case !a.up || a.peer.Incarnation&link.HeartbeatFlag == 0:

@@ -106,7 +106,7 @@ const (
 )
 
 // parseRefusal classifies the end of a link. A refusal carries only text on the wire, and this is the only function that reads that text.
-// Members that run 0.1 match the first two texts, so they must not be reworded.
+// Members of 0.7 match the same texts, so they must not be reworded.
 func parseRefusal(down link.Down) refusal {
 	if down.Cause != link.DownRejected {
 		return refusalOther

@@ -13,8 +13,8 @@ import (
 // voters are a quorum. That is as safe as a broken link to the candidate, because any quorum has every committed transaction.
 //
 // A term is wasted if it stalled or was never established, and an election if the vote stays split for splitVoteMs. A leader that could not
-// commit abstains, which also works with 0.1 followers. A leader that commits is not replaced because one member cannot reach it: no member
-// can tell which end of that link is at fault. The scenarios suspect_* and split_vote* pin these rules.
+// commit abstains, because its followers may not see the stall. A leader that commits is not replaced because one member cannot reach it:
+// no member can tell which end of that link is at fault. The scenarios suspect_* and split_vote* pin these rules.
 //
 // During a bootstrap or a roll call, one server may have the only copy of the data. A bootstrap therefore suspects only empty candidates,
 // and a roll call, which needs every voter, suspects none.

@@ -20,7 +20,7 @@ type (
 	Up struct {
 		Link *actor.PID
 		Peer messages.Hello
-		// Credentials are the other side's; nil if either side has none.
+		// Credentials are the other side's; nil on a link for calls, and on one without a Gate.
 		Credentials *messages.Credentials
 	}
 	// Down is a link's last message to its owner, sent exactly once, also when the link never came up (then without a
@@ -43,7 +43,7 @@ type (
 		Link   *actor.PID
 		Peer   messages.Hello
 		Remote string // address of the other end, host:port
-		// Credentials are the other side's; nil if either side has none.
+		// Credentials are the other side's; nil on a link for calls, and on one without a Gate.
 		Credentials *messages.Credentials
 		// LacksToken means that this server has a join token, and the other side is a learner that has not proved that it has the same one.
 		LacksToken bool

@@ -61,8 +61,8 @@ func Names(n Network) *dns.Cache {
 func (d *Dial) checkStaleAddress(peer *messages.Credentials) (err error) {
 	names := Names(d.Network)
 	// A server knows whether it is empty only after it has loaded its data, but it knows from the start whether it has been a member.
-	predatesIDs := !peer.Roster.Confirmed && !peer.Empty && peer.Member
-	if names == nil || predatesIDs {
+	lacksID := !peer.Roster.Confirmed && !peer.Empty && peer.Member
+	if names == nil || lacksID {
 		return nil
 	}
 	if own := d.Gate.Credentials().Roster; !own.Confirmed || own.Ensemble == peer.Roster.Ensemble {

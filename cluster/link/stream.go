@@ -32,7 +32,7 @@ type Options struct {
 }
 
 // HeartbeatFlag is a bit in the Incarnation field of a Hello on an election link. It announces that the sender accepts the messages of the
-// failure detector. An earlier release takes it for part of the incarnation, which it compares only among the election links of one server.
+// failure detector.
 const HeartbeatFlag = 1 << 62
 
 // RenewalFlag is a bit like HeartbeatFlag. It announces that the sender accepts messages.LeaseRenewal. On a learner's link, the same bit is

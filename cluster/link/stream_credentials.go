@@ -14,8 +14,7 @@ import (
 //	Credentials →
 //	                           ← Hello or HelloRefused
 //
-// Each side checks the other's credentials and logs a mismatch. A release without identities neither sets the flag nor reacts to it, so
-// it never receives a message that it cannot decode.
+// Each side checks the other's credentials and logs a mismatch. A server that presents none is refused.
 
 // credentialsFlag is a bit in the Incarnation field of a dialer's Hello. It is stored there because Hello cannot be extended with new
 // fields. An incarnation is a time in milliseconds shifted left by 20 bits, so it never uses this bit.
@@ -28,9 +27,10 @@ const credentialsLimit = 128 << 10
 type Gate interface {
 	// Credentials returns this server's current credentials.
 	Credentials() *messages.Credentials
-	// Check returns the reason why a link with a server must be refused, or nil. peer is nil if that server runs a release that predates
-	// identities.
+	// Check returns the reason why a link with a server must be refused, or nil.
 	Check(peer *messages.Credentials) error
+	// JoinToken returns the token with which links prove and check that a learner belongs to the ensemble, or "" if there is none.
+	JoinToken() string
 }
 
 // credentials handles the other side's credentials.
@@ -65,21 +65,32 @@ func (l *Stream) greet(h messages.Hello) error {
 	flagged := h.Incarnation&credentialsFlag != 0
 	h.Incarnation &^= credentialsFlag
 	l.peer = h
+	checked := l.gate != nil && h.Purpose != messages.ForCalls
+	if checked && l.unsupported(flagged) {
+		return fmt.Errorf("link %w: %w", ErrRejected, messages.UnsupportedRelease(h.From, ""))
+	}
 	if err := l.challengeToken(); err != nil {
 		return err
 	}
-	checked := l.gate != nil && h.Purpose != messages.ForCalls
-	if checked && flagged && !l.dialled {
+	if checked && !l.dialled {
 		l.introduced = true
 		return l.put(l.gate.Credentials())
-	}
-	if checked && l.presented == nil {
-		if err := l.gate.Check(nil); err != nil {
-			return fmt.Errorf("link %w: %w", ErrRejected, err)
-		}
 	}
 	if l.phase = linkAsks; l.dialled {
 		l.phase = linkRuns
 	}
 	return nil
+}
+
+// unsupported reports whether the Hello that has just arrived is from an unsupported release. flagged is its credentialsFlag. Every
+// supported release sets HeartbeatFlag and RenewalFlag together. The check of the features (zab/leader_features.go) would refuse such a
+// server too, but only after it might have won an election.
+func (l *Stream) unsupported(flagged bool) bool {
+	if l.peer.Purpose == messages.ForElection && l.peer.Incarnation&(HeartbeatFlag|RenewalFlag) == HeartbeatFlag {
+		return true
+	}
+	if l.dialled {
+		return l.presented == nil
+	}
+	return !flagged
 }

@@ -19,8 +19,7 @@ import (
 // The token is never sent, and a proof is valid only for one challenge and one pair of server ids. A missing or wrong proof does not end
 // the link, because members keep serving together while the token is changed. The leader decides; see Accepted.LacksToken.
 
-// tokenFlag is a bit in the Incarnation field of a learner's Hello, like credentialsFlag. An earlier release takes it for part of the
-// incarnation, and sends no challenge.
+// tokenFlag is a bit in the Incarnation field of a learner's Hello, like credentialsFlag. A leader without a token sends no challenge.
 const tokenFlag = 1 << 61
 
 // tokenExchange is the state of the exchange on one link.
@@ -30,12 +29,12 @@ type tokenExchange struct {
 	proven    bool
 }
 
-// tokenOf returns the join token of a gate that has the method JoinToken, and otherwise "".
+// tokenOf returns the join token of a gate, or "" if g is nil.
 func tokenOf(g Gate) string {
-	if holder, ok := g.(interface{ JoinToken() string }); ok {
-		return holder.JoinToken()
+	if g == nil {
+		return ""
 	}
-	return ""
+	return g.JoinToken()
 }
 
 func (x *tokenExchange) mac(learner, leader messages.ServerID) []byte {

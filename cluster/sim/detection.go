@@ -14,7 +14,7 @@ import (
 
 const noNeedlessElection = "F4"
 
-// drawDetection chooses failover.leaderTimeout. A few runs have a server without a detector, which behaves like an earlier release.
+// drawDetection chooses failover.leaderTimeout. A few runs have a server without a detector.
 func (p *plan) drawDetection(r *rand.Rand) {
 	if r.IntN(4) == 0 {
 		return

@@ -70,7 +70,7 @@
 // TestFailover checks that clients do not notice a change of leader (failover.go). Each of its rounds leaves requests at every point of
 // their path. The leader then crashes, hangs, is partitioned or transfers leadership repeatedly, and sometimes a second server fails too.
 // Clients abandon connections whose writes are still in the network, and half of them restart their xids on each connection. The other
-// modes also run with several values of failover.holdClients, including 0. Members that run 0.1 are not simulated. The checks are:
+// modes also run with several values of failover.holdClients, including 0. The checks are:
 //
 //   - Each request is executed once and in order, and each rejection is right at the zxid of its reply (package guarantees).
 //   - A member closes a connection only for a documented reason, which the faults and the history must confirm. The statistics count each

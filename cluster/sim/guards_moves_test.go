@@ -41,7 +41,7 @@ func TestGuardMoveThatOnlyARestartedMemberKnew(t *testing.T) {
 	e.expectOrder(old)
 }
 
-// The old leader replicates no moves, like a 0.1 leader, but hands the owners of the sessions to its successor. No connection is closed.
+// The old leader's moves are lost, but it hands the owners of the sessions to its successor. No connection is closed.
 func TestGuardSuccessorKnowsTheOwners(t *testing.T) {
 	e := newScene(t, 3)
 	moves := lose[*messages.SessionMoves](e)
@@ -150,17 +150,4 @@ func TestGuardSyncAcrossABrokenLinkExtendsTheSession(t *testing.T) {
 	if !e.within(sceneTick, func() bool { return last.session == c.session }) {
 		t.Error("the session has expired during its lease")
 	}
-}
-
-// A leader of 0.1 replicates no moves, so its followers disconnect their clients as soon as they lose it, and then find the next leader.
-func TestGuardLeaderThatReplicatesNoMoves(t *testing.T) {
-	e := newScene(t, 3)
-	moves := lose[*messages.SessionMoves](e)
-	s := e.begin()
-	old := e.open(s[0])
-	e.abandon(old, s[1])
-	moves.end()
-	e.kill(s[2])
-	e.awaitLeader(s[1], s[0])
-	e.expectOrder(old)
 }

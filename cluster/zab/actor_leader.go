@@ -235,7 +235,6 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 	case *messages.EpochAck:
 		a.core.EpochAck(w.server, m, now)
 	case *messages.NewLeaderAck:
-		a.core.health.dropIfOutdated(w.server)
 		a.core.NewLeaderAck(w.server, m, now)
 	case *messages.RosterAck:
 		a.core.roster.stored(w.server, m, now)
@@ -304,7 +303,6 @@ func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 	a.handlers[server], a.runs[server] = pid, m.Peer.Incarnation
 	a.core.roster.introduce(server, m.Credentials)
 	a.core.remotes[server] = m.Remote
-	a.core.features.announced[server] = m.Peer.Incarnation&featuresFlag != 0
 	if _, listed := a.core.members.Member(server); !listed {
 		engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "unlisted").Uint8("server", uint8(server)).Str("remote", m.Remote).
 			Msg("a server that is not a member is following this leader and receives a copy of all data; to keep out unknown peers, see troupe " +

@@ -15,9 +15,9 @@ import (
 
 // refuseWithoutToken closes the link of a learner that needs the join token and has not proved it, and reports whether it has done so.
 //
-// A member needs no proof, because it may run an earlier release or have the previous token. A server that takes a member's id with
-// another data directory and from another host needs one. That rule applies only once the leader is established, because a quorum may
-// depend on members whose new addresses are not committed yet.
+// A member needs no proof, because it may have the previous token. A server that takes a member's id with another data directory and from
+// another host needs one. That rule applies only once the leader is established, because a quorum may depend on members whose new addresses
+// are not committed yet.
 //
 // The token is needed here as well as for admission and bootstrap (server/feature/join/token.go), because a learner need not be a member:
 // ZooKeeper's procedure for "reconfig -add" starts the new server first. The exemption of members lets an operator change the token in a
@@ -38,8 +38,8 @@ func (a *leaderActor) refuseWithoutToken(ctx actor.Context, m link.Accepted) boo
 		}
 		what = "has neither the data directory nor the address of the member with that id"
 	}
-	reason := fmt.Sprintf("server %d %s, and has not proved that it has the join token: give it the same join.token as the members, and "+
-		"upgrade it if it runs release 0.1", id, what)
+	reason := fmt.Sprintf("server %d %s, and has not proved that it has the join token: give it the same join.token as the members",
+		id, what)
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "join token").Str("remote", m.Remote).Msg("refused a learner: " + reason)
 	ctx.Send(m.Link, link.Close{Reason: reason})
 	return true
@@ -48,7 +48,7 @@ func (a *leaderActor) refuseWithoutToken(ctx actor.Context, m link.Accepted) boo
 // hasListedDirectory reports whether a learner presents the data directory that the roster lists for its id, if it lists one.
 func (a *leaderActor) hasListedDirectory(m link.Accepted) bool {
 	return !slices.ContainsFunc(a.env.Self.Gate.Credentials().Roster.Entries, func(e messages.RosterEntry) bool {
-		return e.Server == m.Peer.From && e.Directory != 0 && (m.Credentials == nil || m.Credentials.Directory != e.Directory)
+		return e.Server == m.Peer.From && e.Directory != 0 && m.Credentials.Directory != e.Directory
 	})
 }
 

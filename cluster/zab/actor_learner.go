@@ -67,11 +67,8 @@ type learnerActor struct {
 	unacknowledged *messages.NewLeader // to be acknowledged when the log is quiet
 	unappliedBytes int
 
-	leaderKeepsMoves bool
-	meter            learnerMeter
-
-	leaderComparesDisks bool
-	reportedWaitMs      int64
+	meter          learnerMeter
+	reportedWaitMs int64
 
 	saving    *messages.Propose   // holds a change of members, which the peer is to keep first
 	proposed  messages.Membership // the change in the leader's history
@@ -91,9 +88,10 @@ type learnerActor struct {
 
 	syncedInMemory bool // it has acknowledged a history that is not on its disk
 
-	digests      learnerDigests
-	featuresSent bool
-	standalone   learnerStandalone
+	digests         learnerDigests
+	featuresSent    bool // false while following ZooKeeper
+	leaderSupported bool // according to the leader's latest list of features
+	standalone      learnerStandalone
 
 	epochBegun uint32 // of ZooKeeper's next leader, until it is durable; 0: none
 }

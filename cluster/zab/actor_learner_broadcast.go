@@ -107,7 +107,7 @@ func (a *learnerActor) writeDown(ctx actor.Context, links *stage.Links, items []
 
 // reportDiskWait lets the leader compare this server's disk with the others' (leader_disks.go).
 func (a *learnerActor) reportDiskWait(ctx actor.Context) {
-	if ms := a.env.Runtime.DiskStall().Age.Milliseconds(); a.leaderComparesDisks && ms != a.reportedWaitMs {
+	if ms := a.env.Runtime.DiskStall().Age.Milliseconds(); ms != a.reportedWaitMs {
 		a.reportedWaitMs = ms
 		ctx.Send(a.link, &messages.DiskWait{Ms: ms})
 	}

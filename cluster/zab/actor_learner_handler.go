@@ -41,7 +41,6 @@ type learnerHandlerActor struct {
 	leader  *actor.PID
 	link    *actor.PID
 	server  messages.ServerID
-	checks  bool         // the learner knows HistoryCheck
 	links   *stage.Links // of this server's pipeline
 	sender  *actor.PID
 	senders int  // how many there have been
@@ -58,7 +57,7 @@ func newLearnerHandler(env *Environment, leader *actor.PID, accepted link.Accept
 	return env.Runtime.SharedPropsFor("learnerhandler", accepted.Peer.From, func() actor.Actor {
 		return &learnerHandlerActor{
 			PrivateChildren: engine.PrivateChildren{Runtime: env.Runtime},
-			env:             env, leader: leader, link: accepted.Link, server: accepted.Peer.From, links: links, checks: accepted.Peer.Knock,
+			env:             env, leader: leader, link: accepted.Link, server: accepted.Peer.From, links: links,
 			log: env.Runtime.Log.With().Str("component", "learnerhandler").Uint8("server", uint8(accepted.Peer.From)).Logger(),
 		}
 	})
@@ -71,9 +70,10 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		a.adopt(ctx)
 	case *messages.Ack, *messages.Pong, *messages.Requests, *messages.Touches, *messages.Revalidate:
 		a.fromLearner(ctx, m)
-	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, *messages.MemberFeatures,
-		syncPlanned, wantSlot:
+	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, syncPlanned, wantSlot:
 		a.toLeader(ctx, a.named(m))
+	case *messages.MemberFeatures:
+		a.features(ctx, m)
 	case *messages.SessionMoves, *messages.DiskWait, *messages.MemberList:
 		a.toLeader(ctx, m)
 	case *messages.NewLeaderAck, *messages.Truncated, *messages.SnapCredit:
@@ -107,6 +107,15 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	}
 }
 
+// features passes on a learner's features, or drops a learner of an unsupported release. The leader then ignores the promise that follows.
+func (a *learnerHandlerActor) features(ctx actor.Context, m *messages.MemberFeatures) {
+	if !supported(m.Own) {
+		a.drop(ctx, messages.UnsupportedRelease(a.server, "").Error())
+		return
+	}
+	a.toLeader(ctx, m)
+}
+
 // syncProgress handles a learner's replies during synchronization.
 func (a *learnerHandlerActor) syncProgress(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
@@ -127,8 +136,7 @@ func (a *learnerHandlerActor) syncProgress(ctx actor.Context, msg any) {
 func forLink(msg any) any {
 	switch m := msg.(type) {
 	case featureList:
-		accepted := messages.FeatureSessionMoves | messages.FeatureDiskWaits | messages.FeatureMemberLists
-		return &messages.MemberFeatures{Own: accepted, Entries: m}
+		return &messages.MemberFeatures{Own: leaderAccepts | messages.FeatureMemberLists, Entries: m}
 	case movesForLearner:
 		return m.SessionMoves
 	case faultShared:
@@ -238,7 +246,7 @@ func (a *learnerHandlerActor) beginSync(ctx actor.Context, m *BeginSync) {
 	a.queued = false
 	a.senders++
 	name := "sender-" + strconv.Itoa(a.senders)
-	pid, err := ctx.SpawnNamed(newSyncSender(a.env, ctx.Self(), a.link, a.server, a.checks, m), name)
+	pid, err := ctx.SpawnNamed(newSyncSender(a.env, ctx.Self(), a.link, a.server, m), name)
 	if err != nil {
 		a.drop(ctx, "failed to start its sync sender: "+err.Error())
 		return
@@ -304,7 +312,7 @@ func (a *learnerHandlerActor) ready(ctx actor.Context, m *LearnerReady) {
 }
 
 func (a *learnerHandlerActor) dropLearner(ctx actor.Context, m *DropLearner) {
-	if m.Foreign != 0 && a.checks {
+	if m.Foreign != 0 {
 		ctx.Send(a.link, &messages.HistoryCheck{Zxid: m.Foreign}) // lets it say what is wrong
 	}
 	if m.LeftBehind {

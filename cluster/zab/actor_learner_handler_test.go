@@ -41,3 +41,21 @@ func TestLearnerIsDroppedAfterItsProposalsWereDiscarded(t *testing.T) {
 		}
 	}
 }
+
+func TestLearnerOfAnUnsupportedReleaseIsDropped(t *testing.T) {
+	const withoutAccess = messages.FeatureSeen | messages.FeatureKeeperRelease | messages.FeatureSubtrees
+	for own, want := range map[messages.Features]any{
+		withoutAccess | messages.FeatureSubtreeAccess: nil,
+		withoutAccess: link.Close{Reason: messages.UnsupportedRelease(2, "").Error()},
+	} {
+		env := &Environment{Runtime: engine.NewRuntime(engine.World{Clock: actortest.NewClock()})}
+		handler := &manualContext{actor: &learnerHandlerActor{env: env, server: 2}}
+		handler.deliver(&messages.MemberFeatures{Own: own})
+		dropped := want != nil
+		if hasMessage[learnerGone](handler.sent) != dropped || hasMessage[fromLearner](handler.sent) == dropped {
+			t.Errorf("features %d: sent %v, want dropped to be %v", own, handler.sent, dropped)
+		} else if dropped && handler.sent[0] != want {
+			t.Errorf("features %d: sent %v, want %v", own, handler.sent[0], want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -14,7 +15,7 @@ import (
 
 // learnerDigests holds the two digests of a comparison, which arrive in either order.
 type learnerDigests struct {
-	expected    bool // the leader sends its digest during synchronization
+	expected    bool // the leader sends its digest during synchronization, which ZooKeeper's does not
 	own, leader *messages.TreeDigest
 	newLeader   *messages.NewLeader // the learner acknowledges this message once the digests have matched
 }
@@ -27,15 +28,10 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	case *messages.RosterAck:
 		ctx.Send(a.link, m)
 	case *messages.MemberFeatures:
-		if own := a.start.Features; !a.featuresSent {
-			a.featuresSent, a.leaderKeepsMoves = true, m.Own&messages.FeatureSessionMoves != 0
-			a.leaderComparesDisks = m.Own&messages.FeatureDiskWaits != 0
-			ctx.Send(a.link, &own)
-			if a.start.List != "" && m.Own&messages.FeatureMemberLists != 0 {
-				ctx.Send(a.link, &messages.MemberList{Lines: a.start.List})
-			}
+		if err := a.leaderFeatures(ctx, m); err != nil {
+			a.fail(ctx, err)
+			return
 		}
-		ctx.Send(a.peer, &SaveFeatures{Generation: a.generation, Entries: m.Entries})
 	case *messages.DigestQuery:
 		if a.links != nil && a.saving == nil { // otherwise commits are pending, and the comparison can wait for the next query
 			ctx.Send(a.links.Commit, stage.DigestQuery{To: ctx.Self()})
@@ -48,6 +44,23 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	if err := a.compareDigests(ctx); err != nil {
 		a.fail(ctx, err)
 	}
+}
+
+// leaderFeatures handles the leader's list of features, and replies to the first one.
+func (a *learnerActor) leaderFeatures(ctx actor.Context, m *messages.MemberFeatures) error {
+	if m.Own&leaderAccepts != leaderAccepts {
+		return messages.UnsupportedRelease(a.leader, "")
+	}
+	a.leaderSupported = supported(roster.Features(m.Entries).Of(a.leader))
+	if own := a.start.Features; !a.featuresSent {
+		a.featuresSent = true
+		ctx.Send(a.link, &own)
+		if a.start.List != "" && m.Own&messages.FeatureMemberLists != 0 {
+			ctx.Send(a.link, &messages.MemberList{Lines: a.start.List})
+		}
+	}
+	ctx.Send(a.peer, &SaveFeatures{Generation: a.generation, Entries: m.Entries})
+	return nil
 }
 
 // verifyTree compares the synchronized tree with the leader's before the learner adopts the leader's epoch. In place

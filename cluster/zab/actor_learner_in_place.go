@@ -78,9 +78,9 @@ func (a *learnerActor) historyInPlace(ctx actor.Context, m *messages.History) er
 	return nil
 }
 
-// reportMoves sends this server's latest session moves to a leader that supports them.
+// reportMoves sends this server's latest session moves to its leader, unless that is ZooKeeper's.
 func (a *learnerActor) reportMoves(ctx actor.Context) {
-	if a.leaderKeepsMoves {
+	if a.featuresSent {
 		report := a.start.Moves.report()
 		report.InPlace = a.start.InPlace != nil
 		ctx.Send(a.link, report)

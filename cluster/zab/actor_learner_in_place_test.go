@@ -40,7 +40,7 @@ func TestInPlaceWaitsForTheLeader(t *testing.T) {
 		env:  &Environment{Runtime: &engine.Runtime{World: engine.World{Clock: engine.RealClock()}, Metrics: &engine.Metrics{}}},
 		peer: place("peer"), link: place("leader"),
 		start: LearnerStart{InPlace: &stage.Links{Commit: place("commit"), Sync: place("log")}, Last: zxid(4)},
-		core:  NewLearner(2, 9, 9, zxid(4)), leaderKeepsMoves: true,
+		core:  NewLearner(2, 9, 9, zxid(4)), leaderSupported: true,
 	}
 	learner.env.Status = noStatus{}
 	self := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {

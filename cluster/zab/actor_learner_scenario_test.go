@@ -116,9 +116,9 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 	"ping": func(_ *diskScene, s *step) any {
 		return &messages.Ping{Beat: uint64(s.number("beat", 0)), Heard: uint64(s.number("heard", 0)), Last: s.zxid("last", 0)}
 	},
-	// features own=N: the leader's features.
+	// features own=N [list=(ID:FEATURES@VERSION,…)]: the leader's list of features.
 	"features": func(_ *diskScene, s *step) any {
-		return &messages.MemberFeatures{Own: messages.Features(s.number("own", 0))}
+		return &messages.MemberFeatures{Own: messages.Features(s.number("own", 0)), Entries: scanFeatures(s)}
 	},
 	"fault-shared": func(*diskScene, *step) any { return &messages.DiskWait{Shared: true} },
 	// dial-failed: no connection to the leader can be established.
@@ -156,7 +156,7 @@ func openStore(s *step, fs disk.FS) (*persistence.Store, *persistence.Recovered)
 //	  [prepared=E] the files for that epoch were written in advance
 //	  [nodes]      the transactions in the log create nodes; by default they only open sessions
 //	  [full]       the disk has no space for a synchronization
-//	  [digests]    the leader's release compares digests
+//	  [digests]    the leader sends its digest
 //	  [in-place]   clients have stayed connected since a leadership transfer
 //	  [moves]      the previous leader has reported its session moves, so clients can wait for a successor
 //	  [abstains]   the server may have lost data, so it does not vote
@@ -192,7 +192,7 @@ func (r *diskScene) start(s *step, env Environment) {
 	r.learner = &learnerActor{
 		env: &env, peer: actor.NewPID("", "peer"), link: actor.NewPID("", "leader"), leader: 1, start: start, state: start.State,
 		observer: start.inMemory(), core: NewLearner(2, start.Accepted, start.Current, last),
-		digests: learnerDigests{expected: s.flag("digests")}, age: dataAge{currentAt: env.now()},
+		digests: learnerDigests{expected: s.flag("digests")}, age: dataAge{currentAt: env.now()}, leaderSupported: true,
 	}
 }
 

@@ -11,14 +11,13 @@ import (
 
 // learnerStandalone is the state of a learner whose history ends with transactions that it committed standalone. No leader can prove
 // that those were never committed, so the learner accepts only a history that continues them, and changes nothing on disk but its
-// promise until then. The rule depends on no feature of the leader, so it holds with leaders of every release.
+// promise until then.
 //
 // Until a quorum has those transactions, the leader's log must have the same last transaction, or its tree the same zxid and digest.
 // Otherwise the server is excluded. The file "origin" identifies the transactions (persistence/origin.go).
 //
-// A member whose directory has no such file saves its tree aside before it truncates or installs a snapshot. Version 0.1 may have run it
-// standalone without leaving a trace, and a refusal would block rolling upgrades. This happens at most in the first synchronization after
-// an upgrade.
+// A member whose directory has no such file saves its tree aside before it truncates or installs a snapshot. It may have run standalone
+// without leaving a trace, and a refusal would keep every such directory out. This happens at most once, because the file is then written.
 type learnerStandalone struct {
 	continued bool                   // the leader's history includes this server's last transaction
 	roster    *messages.RosterUpdate // held back until the synchronization is complete, because it would make this directory a member's

@@ -118,7 +118,7 @@ func otherHistory(learner, leader messages.ServerID, zxid messages.Zxid) error {
 }
 
 const otherHistoryRemedy = persistence.OtherHistory + ". If the emptied members are a majority, first create an empty file named " +
-	"initialize in the dataDir of each. The same conflict arises if release 0.1 has run a member standalone"
+	"initialize in the dataDir of each"
 
 // truncate removes what never became history. The tree is built anew from what is left (ZOOKEEPER-2355).
 func (a *learnerActor) truncate(ctx actor.Context, m *messages.Truncate) error {
@@ -217,12 +217,11 @@ func (a *learnerActor) acknowledge(ctx actor.Context, m *messages.NewLeader) err
 
 // upToDate hands the state to the pipeline.
 func (a *learnerActor) upToDate(ctx actor.Context, m *messages.UpToDate) error {
+	if !a.leaderSupported && a.start.ZooKeeper == nil {
+		return messages.UnsupportedRelease(a.leader, "")
+	}
 	if err := a.core.UpToDate(m); err != nil {
 		return err
-	}
-	if !a.leaderKeepsMoves {
-		*a.start.Moves = MoveList{}
-		a.sessionsMoved(ctx, stage.SessionsMoved{All: true})
 	}
 	a.reportSync(nil)
 	a.active(ctx, m)

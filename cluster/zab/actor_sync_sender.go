@@ -31,7 +31,6 @@ type syncSenderActor struct {
 	handler *actor.PID
 	link    *actor.PID
 	server  messages.ServerID
-	checks  bool // it knows HistoryCheck
 	begin   *BeginSync
 	log     zerolog.Logger
 	release func()
@@ -50,10 +49,10 @@ type syncSenderActor struct {
 	told     int64
 }
 
-func newSyncSender(env *Environment, handler, link *actor.PID, server messages.ServerID, checks bool, b *BeginSync) *actor.Props {
+func newSyncSender(env *Environment, handler, link *actor.PID, server messages.ServerID, b *BeginSync) *actor.Props {
 	return env.Runtime.PinnedProps("syncsender", func() actor.Actor {
 		return &syncSenderActor{
-			env: env, handler: handler, link: link, server: server, checks: checks, begin: b, last: b.Last, credits: partsAhead,
+			env: env, handler: handler, link: link, server: server, begin: b, last: b.Last, credits: partsAhead,
 			log: env.Runtime.Log.With().Str("component", "syncsender").Uint8("server", uint8(server)).Logger(),
 		}
 	})
@@ -136,10 +135,10 @@ func (a *syncSenderActor) plan(ctx actor.Context) {
 // reads one log file.
 func (a *syncSenderActor) check(ctx actor.Context, p SyncPlan) error {
 	common := a.last
-	switch {
-	case !a.checks || p.Step == SendSnapshot:
+	switch p.Step {
+	case SendSnapshot:
 		return nil
-	case p.Step == SendTruncate:
+	case SendTruncate:
 		common = p.After
 	}
 	sum, ok, err := a.env.Store.TxnSum(common)

@@ -200,11 +200,9 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 	l.lists = memberLists{leader: l, own: m.List, moving: m.ListIsMove && len(m.List.Members) > 0}
 	l.preference = leaderPreference{leader: l, backoffs: &preferBackoffs{}}
 	l.offers = leaderOffers{leader: l, latest: map[messages.ServerID]messages.Zxid{}}
-	l.health = leaderHealth{leader: l, lagged: map[messages.ServerID]bool{}}
+	l.health = leaderHealth{leader: l}
 	if id := m.Identity; id != nil {
-		l.roster = leaderRoster{
-			leader: l, LeaderIdentity: id, current: id.Credentials.Roster, presented: map[messages.ServerID]*messages.Credentials{},
-		}
+		l.roster = leaderRoster{leader: l, LeaderIdentity: id, current: id.Credentials.Roster}
 		if id.RollCall {
 			l.establishing.roll = &rollCall{leader: l}
 		}

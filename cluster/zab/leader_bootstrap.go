@@ -18,7 +18,7 @@ func (r *leaderRoster) bootstraps() bool {
 		return false
 	}
 	for _, s := range r.leader.learners { // iteration order does not matter
-		if (s.credentials != nil && s.credentials.Member) || (s.credentials == nil && s.accepted > 0) {
+		if s.credentials.Member {
 			return false
 		}
 	}
@@ -36,7 +36,7 @@ func (r *leaderRoster) lacksRoster(phase learnerPhase) bool {
 	if r.LeaderIdentity == nil || !r.Credentials.Member || r.current.Ensemble != 0 {
 		return false
 	}
-	return !r.leader.quorum(func(s *learnerState) bool { return s.phase >= phase && (s.credentials == nil || s.credentials.Member) })
+	return !r.leader.quorum(func(s *learnerState) bool { return s.phase >= phase && s.credentials.Member })
 }
 
 // awaitsBootstrap reports whether this term creates an ensemble or lacks its roster, and too few of the expected servers have reached a
@@ -71,7 +71,7 @@ func (e *establishment) awaitsBootstrapPromises() bool {
 		return e.awaitsBootstrap(learnerPromised)
 	}
 	for _, s := range l.learners { // iteration order does not matter
-		if s.phase < learnerPromised && s.credentials != nil && !s.credentials.Empty {
+		if s.phase < learnerPromised && !s.credentials.Empty {
 			return true
 		}
 	}

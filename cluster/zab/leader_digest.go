@@ -47,7 +47,7 @@ const digestRemedy = "compare the output of the hash command on all members; on 
 // sendTo arranges for a learner that starts to synchronize to receive the leader's digest at the last zxid of the synchronization.
 func (d *leaderDigests) sendTo(s *learnerState) {
 	l := d.leader
-	if s.credentials == nil {
+	if l.roster.LeaderIdentity == nil {
 		return
 	}
 	d.awaited[s.id] = l.committed
@@ -61,7 +61,7 @@ func (d *leaderDigests) sendTo(s *learnerState) {
 // compare starts the periodic comparison when it is due.
 func (d *leaderDigests) compare(now int64) {
 	l := d.leader
-	if !l.Active() || now-d.compared < digestInterval {
+	if l.roster.LeaderIdentity == nil || !l.Active() || now-d.compared < digestInterval {
 		return
 	}
 	d.due = l.offers.highest > l.committed
@@ -70,7 +70,7 @@ func (d *leaderDigests) compare(now int64) {
 	}
 	d.compared = now
 	l.each(func(s *learnerState) {
-		if s.credentials != nil && s.phase == learnerUp {
+		if s.phase == learnerUp {
 			d.awaited[s.id] = l.committed
 			l.send(ToLearner, s.id, &messages.DigestQuery{})
 		}

@@ -6,8 +6,8 @@ import "github.com/troupekeeper/troupe/messages"
 // disconnects the readers. The leader therefore compares the disks before it resigns or drops a learner, and notifies each learner whether
 // withdrawing would help (cluster/internal/peer/stall.go). Heartbeats need no disk, so the limits on the age of reads still hold.
 //
-// A voter that is not connected may have a working disk, and may be able to form a quorum out of this leader's reach. A learner of an
-// earlier release reports no waits, so its disk counts as working too. Scenarios: leader/stall_shared, leader/disk_full_leader.
+// A voter that is not connected may have a working disk, and may be able to form a quorum out of this leader's reach. Scenarios:
+// leader/stall_shared, leader/disk_full_leader.
 
 const (
 	// fasterFactor is how many times shorter the waits of a disk must be for it to be better than another. Idle members probe their disks at

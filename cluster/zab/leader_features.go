@@ -26,14 +26,23 @@ import (
 // ClickHouse reads those flags once per session, so adding a member must not turn them off even for a moment. Without the assumption, a
 // member that was never seen has no features.
 //
-// The list exists because some requests may be accepted only if every member can handle them (stage.Keeper). A learner without the flag, or
-// a leader that sends no list, runs early 0.1. A member that is down keeps its entry (scenario leader/features_members), so the list is not
-// a fence: a member can be downgraded while it is down, and the others notice only when it returns. Everything that depends on the list
-// must therefore produce transactions that a member without the feature either applies or refuses clearly.
+// The list exists because some requests may be accepted only if every member can handle them (stage.Keeper). A member that is down keeps
+// its entry (scenario leader/features_members), so the list is not a fence: a member can be downgraded while it is down, and the others
+// notice only when it returns. Everything that depends on the list must therefore produce transactions that a member without the feature
+// either applies or refuses clearly.
+//
+// The exchange also keeps out unsupported releases. The leader drops such a learner before its promise counts. A learner finds the leader's
+// features in the leader's entry, which may be outdated in the first list. It therefore checks that entry at UpToDate, before it has
+// acknowledged a proposal or served a client.
 
-// featuresFlag is a bit in the Incarnation field of a learner's Hello, which cannot be extended with new fields. It announces support for
-// MemberFeatures. A leader of an earlier release takes the bit for part of the incarnation, which it compares only with that of the
-// learner's previous link.
+// supported reports whether a server with these features runs a release that may serve together with this one.
+func supported(f messages.Features) bool { return f&messages.FeatureSubtreeAccess != 0 }
+
+// leaderAccepts is in the field Own of every supported leader's list.
+const leaderAccepts = messages.FeatureSessionMoves | messages.FeatureDiskWaits
+
+// featuresFlag is a bit in the Incarnation field of a learner's Hello, which cannot be extended with new fields. A leader of 0.7 sends
+// MemberFeatures only if it is set.
 const featuresFlag = 1 << 62
 
 // SaveFeatures gives the peer the leader's list of features.
@@ -50,18 +59,17 @@ type leaderFeatures struct {
 	leader             *Leader
 	own                messages.Features // 0 if this leader maintains no list
 	current, published roster.Features
-	announced          [256]bool // by server id: the learner's newest link has featuresFlag
 }
 
 // learnerFeatures is the leader's knowledge of one learner's features.
 type learnerFeatures struct {
-	reported messages.Features // 0 if the learner runs an earlier release
+	reported messages.Features // 0 until it has replied
 	listSent roster.Features
 }
 
 // request sends the list to a learner that has just connected, which replies with its own.
 func (f *leaderFeatures) request(s *learnerState) {
-	if f.own != 0 && f.announced[s.id] {
+	if f.own != 0 {
 		s.listSent = f.current
 		f.leader.send(ToLearner, s.id, featureList(f.current))
 	}
@@ -83,7 +91,7 @@ func (f *leaderFeatures) maintain() {
 	f.enter(l.self, f.own)
 	l.each(func(s *learnerState) {
 		if s.phase >= learnerPromised {
-			f.enter(s.id, s.reported|messages.FeatureSeen)
+			f.enter(s.id, s.reported)
 		}
 	})
 	for _, e := range f.current { // the id of a former member may be given to a server with other features

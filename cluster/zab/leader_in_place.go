@@ -38,10 +38,10 @@ func (e *establishment) endIfDigestNeeded(now int64) {
 	mayJoin := func(s *learnerState) bool {
 		// A learner reports whether it has kept its pipeline only with its promise, which takes an fsync.
 		awaited := s.phase < learnerPromised && now-l.began < min(l.limits.EpochWait, promiseWaitMs)
-		return awaited || s.credentials == nil || (s.moves != nil && s.moves.InPlace)
+		return awaited || (s.moves != nil && s.moves.InPlace)
 	}
 	if !l.quorum(mayJoin) {
-		const reason = "a server that is needed for a quorum has reloaded its data or runs release 0.1, so clients must reconnect"
+		const reason = "a server that is needed for a quorum has reloaded its data, so clients must reconnect"
 		l.endTerm(reason, &RoleEnded{Reason: reason, Resumable: false})
 	}
 }

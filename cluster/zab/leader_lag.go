@@ -9,8 +9,7 @@ import (
 // A leader measures how far its own log, its tree and its learners lag by comparing them with its earlier positions. A learner that keeps
 // sending old acknowledgments is never silent, so timeouts between messages cannot detect a growing queue.
 //
-// The leader drops a lagging learner that the quorum does not need. This frees its queue, and stops a 0.1 learner from serving. Such a
-// learner may serve old data for another syncLimit after a long synchronization. Scenario: leader/lag_learners.
+// The leader drops a lagging learner that the quorum does not need, which frees its queue. Scenario: leader/lag_learners.
 
 // position is the leader's state at one time.
 type position struct {
@@ -97,38 +96,17 @@ func (h *leaderHealth) lags(s *learnerState) string {
 	return ""
 }
 
-// dropLagging drops the learners that lag, which frees their queues, and stops a learner of an earlier release from serving old data.
+// dropLagging drops the learners that lag, which frees their queues.
 func (h *leaderHealth) dropLagging() {
 	l := h.leader
 	l.each(func(s *learnerState) {
-		settled := s.lag.upFor > l.limits.lagLimit()+l.limits.InitLimit+s.lag.syncedFor
-		// A learner that measures its own lag gets time for the transactions that were buffered during its synchronization.
-		if s.phase != learnerUp || s.lag.upFor <= l.limits.lagLimit() || (l.features.announced[s.id] && !settled) {
+		// A learner measures its own lag, so it gets time for the transactions that were buffered during its synchronization.
+		if s.phase != learnerUp || s.lag.upFor <= l.limits.lagLimit()+l.limits.InitLimit+s.lag.syncedFor {
 			return
 		}
-		if reason := h.lags(s); reason != "" {
-			h.dropUnlessNeeded(s, reason)
-		} else if settled {
-			delete(h.lagged, s.id)
+		keepsUp := func(o *learnerState) bool { return o != s && o.phase == learnerUp && !o.full && h.lags(o) == "" }
+		if reason := h.lags(s); reason != "" && l.quorum(keepsUp) {
+			l.drop(s, reason)
 		}
 	})
-}
-
-// dropIfOutdated is called when a learner has stored the history. A learner of an earlier release serves as soon as it is up to date. If it
-// has lagged before and that history is already too old, it must therefore synchronize again.
-func (h *leaderHealth) dropIfOutdated(server messages.ServerID) {
-	l := h.leader
-	s := l.learners[server]
-	if s != nil && h.lagged[server] && !l.features.announced[server] && s.acked < h.progress.before(l.limits.lagLimit()).committed {
-		h.dropUnlessNeeded(s, "its synchronization took longer than syncLimit, so its data is outdated again")
-	}
-}
-
-func (h *leaderHealth) dropUnlessNeeded(s *learnerState, reason string) {
-	l := h.leader
-	if !l.quorum(func(o *learnerState) bool { return o != s && o.phase == learnerUp && !o.full && h.lags(o) == "" }) {
-		return
-	}
-	h.lagged[s.id] = true
-	l.drop(s, reason)
 }

@@ -157,7 +157,7 @@ func (l *Leader) handleNewerHistory(s *learnerState, m *messages.EpochAck) {
 		return
 	}
 	drop := &DropLearner{Reason: "its history is newer than the leader's"}
-	if s.credentials != nil && !s.credentials.Member {
+	if !s.credentials.Member {
 		drop.Foreign = m.Last // its data does not come from this ensemble, and it can report that
 	}
 	l.send(ToLearner, s.id, drop)
@@ -171,7 +171,7 @@ func (l *Leader) beginSync(s *learnerState) {
 	m := &BeginSync{
 		Epoch: l.epoch, Last: s.lastZxid, Committed: l.committed, Base: l.window.base,
 		Window: l.window.items, Config: l.members.Version, Members: l.text, observer: s.observer,
-		ownData: s.credentials != nil && !s.credentials.Member && s.lastZxid != 0,
+		ownData: !s.credentials.Member && s.lastZxid != 0,
 	}
 	if !l.Active() && l.change != nil {
 		m.Proposed = l.change.members.String()

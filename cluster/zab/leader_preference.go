@@ -6,8 +6,7 @@ import "github.com/troupekeeper/troupe/messages"
 // the leadership to a preferred voter that has been fit to lead for a minute.
 //
 // Each process decides once, from its own configuration, whether it is preferred, and announces that as messages.FeaturePreferred. A
-// preferred leader never transfers by this rule, so files that disagree cannot pass the leadership back and forth. Earlier releases neither
-// announce the bit nor act on it.
+// preferred leader never transfers by this rule, so files that disagree cannot pass the leadership back and forth.
 //
 // A leader cannot see whether its successor will last: it may never be established, or it may crash or resign later. Every attempt
 // therefore starts a backoff for that successor, which outlives the term and grows while the leadership keeps coming back.

@@ -69,7 +69,7 @@ func (c *rollCall) admitVoters() bool {
 		c.eachNewDirectory(r.enter)
 	}
 	r.publish()
-	stored := func(s *learnerState) bool { return s.credentials == nil || s.saved == r.published.Serial }
+	stored := func(s *learnerState) bool { return s.saved == r.published.Serial }
 	if r.saved != r.published.Serial || !l.everyVoter(stored) {
 		return false
 	}
@@ -83,7 +83,7 @@ func (c *rollCall) eachNewDirectory(f func(messages.ServerID, messages.Directory
 	all := []*messages.Credentials{&l.roster.Credentials}
 	l.each(func(s *learnerState) { all = append(all, s.credentials) })
 	for _, present := range all {
-		if present == nil || !l.voter(present.Server) {
+		if !l.voter(present.Server) {
 			continue
 		}
 		entry, _ := roster.Entry(l.roster.current, present.Server)

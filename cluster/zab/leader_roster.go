@@ -10,8 +10,7 @@ import (
 //
 // The id is chosen as in single-decree Paxos, with the epoch as the ballot. First, a quorum promises the epoch and presents its
 // rosters. The leader then proposes the id with the latest epoch in those rosters, or a new id if there is none, and confirms the id
-// when a quorum has stored it. Learners from a release that predates identities take no part, so an ensemble gets its id as soon as a
-// quorum of its members is upgraded.
+// when a quorum has stored it. Members whose directories were stored without an id get one in the same way.
 
 // LeaderIdentity is what a leader needs to maintain the roster and to compare trees.
 type LeaderIdentity struct {
@@ -42,17 +41,17 @@ type (
 		*LeaderIdentity // nil if this leader maintains no roster
 		leader          *Leader
 		current         messages.Roster
-		presented       map[messages.ServerID]*messages.Credentials // the credentials from each learner's newest link
-		proposed        bool                                        // the ensemble id was proposed in this term, or is confirmed
+		presented       [256]*messages.Credentials // by server id: the credentials from each learner's newest link
+		proposed        bool                       // the ensemble id was proposed in this term, or is confirmed
 		published       messages.RosterUpdate
 		saved           uint64 // serial of the last update that is durable on this server
 	}
 
 	// learnerRoster is the roster state of one learner.
 	learnerRoster struct {
-		credentials *messages.Credentials // nil if the learner runs a release that predates identities
-		isNew       bool                  // its directory is not admitted, so it does not count toward any quorum
-		entered     bool                  // this leader has added the learner's directory to the roster for admission
+		credentials *messages.Credentials
+		isNew       bool // its directory is not admitted, so it does not count toward any quorum
+		entered     bool // this leader has added the learner's directory to the roster for admission
 		// serial numbers of the last update sent to the learner and of the last update that the learner has stored
 		sent, saved uint64
 	}
@@ -60,16 +59,14 @@ type (
 
 // introduce records the credentials of a learner's new link, before its LearnerInfo.
 func (r *leaderRoster) introduce(server messages.ServerID, c *messages.Credentials) {
-	if r.LeaderIdentity != nil {
-		r.presented[server] = c
-	}
+	r.presented[server] = c
 }
 
 // identify merges the roster of a learner that has just connected. It reports whether the leader may continue with that learner.
 func (r *leaderRoster) identify(s *learnerState) bool {
 	l := r.leader
 	s.credentials = r.presented[s.id]
-	if s.credentials == nil {
+	if r.LeaderIdentity == nil {
 		return true
 	}
 	if roster.Conflict(r.current, s.credentials.Roster) {
@@ -94,9 +91,6 @@ func (r *leaderRoster) identify(s *learnerState) bool {
 func (r *leaderRoster) updateStandings() {
 	l := r.leader
 	l.each(func(s *learnerState) {
-		if s.credentials == nil {
-			return
-		}
 		standing := roster.StandingOf(s.credentials, r.current)
 		s.isNew = standing != roster.Voting
 		if standing == roster.Replaced || (s.isNew && s.phase == learnerUp) {
@@ -146,28 +140,26 @@ func (r *leaderRoster) publish() {
 	update := r.published
 	l.each(func(s *learnerState) {
 		// A new directory receives the ensemble id only after it has the ensemble's data.
-		if promisedWithCredentials(s) && (!s.isNew || s.phase >= learnerSynced) && s.sent != update.Serial {
+		if hasPromised(s) && (!s.isNew || s.phase >= learnerSynced) && s.sent != update.Serial {
 			s.sent = update.Serial
 			l.send(ToLearner, s.id, &update)
 		}
 	})
 }
 
-func promisedWithCredentials(s *learnerState) bool {
-	return s.credentials != nil && s.phase >= learnerPromised
-}
+func hasPromised(s *learnerState) bool { return s.phase >= learnerPromised }
 
-// proposeID chooses the ensemble id and reports whether it succeeded. It fails if too few learners run a release that supports
-// identities.
+// proposeID chooses the ensemble id and reports whether it succeeded. It fails while the learners that have promised are no quorum, or lack
+// the data of a first leader.
 func (r *leaderRoster) proposeID() bool {
 	l := r.leader
 	if !r.current.Confirmed {
-		if !l.quorum(promisedWithCredentials) || r.awaitsCopies() {
+		if !l.quorum(hasPromised) || r.awaitsCopies() {
 			return false
 		}
 		latest := r.current
 		l.each(func(s *learnerState) {
-			if promisedWithCredentials(s) && s.credentials.Roster.Epoch > latest.Epoch {
+			if hasPromised(s) && s.credentials.Roster.Epoch > latest.Epoch {
 				latest = s.credentials.Roster
 			}
 		})
@@ -188,9 +180,7 @@ func (r *leaderRoster) completeChanges() {
 		r.current.Confirmed = l.quorum(stored)
 		return
 	}
-	// A learner from a release that predates identities cannot refuse a replaced directory. It is counted anyway, so that it does not
-	// block the admission of the new directory.
-	if !l.quorum(func(s *learnerState) bool { return stored(s) || (s.credentials == nil && s.phase == learnerUp) }) {
+	if !l.quorum(stored) {
 		return
 	}
 	l.each(func(s *learnerState) {
@@ -219,7 +209,7 @@ func (r *leaderRoster) enterMembers() {
 	admitAll := r.Expect > 1 && r.bootstraps()
 	l.each(func(s *learnerState) {
 		switch {
-		case s.credentials == nil, s.phase < learnerPromised && !admitAll:
+		case s.phase < learnerPromised && !admitAll:
 		case roster.StandingOf(s.credentials, r.current) == roster.Voting:
 			r.admit(s.id, s.credentials.Directory)
 		case s.phase == learnerSynced && l.Active() && !s.entered:
@@ -245,14 +235,13 @@ func (r *leaderRoster) admit(server messages.ServerID, directory messages.Direct
 	}
 }
 
-// settled reports whether the leader may start to serve. If enough learners support identities to confirm the ensemble id, the id
-// must be durable before any write is acknowledged.
+// settled reports whether the leader may start to serve. The ensemble id must be durable before any write is acknowledged.
 func (r *leaderRoster) settled() bool {
-	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !r.leader.quorum(promisedWithCredentials))
+	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed)
 }
 
 // admitted reports whether a synchronized learner may start to serve. It ensures that a follower that serves clients also counts toward
 // quorums.
 func (r *leaderRoster) admitted(s *learnerState) bool {
-	return s.phase >= learnerSynced && !s.isNew && (s.credentials == nil || s.observer || s.saved == r.published.Serial)
+	return s.phase >= learnerSynced && !s.isNew && (s.observer || s.saved == r.published.Serial)
 }

@@ -57,7 +57,6 @@ var leaderCommands = commands[leaderScene]{
 	}),
 	// synced IDS [epoch=E]: NewLeaderAck.
 	"synced": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
-		r.l.health.dropIfOutdated(id)
 		r.l.NewLeaderAck(id, &messages.NewLeaderAck{Epoch: s.epoch("epoch", r.l.Epoch())}, r.now)
 	}),
 	"disconnect": forServers(func(r *leaderScene, _ *step, id messages.ServerID) { r.l.LearnerGone(id) }),
@@ -281,7 +280,8 @@ func scanMembers(s *step, version messages.Zxid) messages.Membership {
 }
 
 // scanCredentials reads CREDENTIALS: roster=NAME [directory=N] [member] [admitted] [empty] [trusted]. The roster "none" is empty, and the
-// default directory of server 2 is 22. The result is nil without a roster, which stands for a release that predates identities.
+// default directory of server 2 is 22. The result is nil without a roster. A leader then maintains none, and a learner presents
+// memberCredentials.
 func (r *leaderScene) scanCredentials(s *step, id messages.ServerID) *messages.Credentials {
 	if !s.has("roster") {
 		return nil
@@ -328,8 +328,8 @@ func (r *leaderScene) defineRecovery(s *step) {
 	}
 }
 
-// learnersOf reads the arguments of connect and join: IDS [observer] [accepted=E] [version=Z] [CREDENTIALS] [features=N]. A learner
-// with features announces support for the list, and during a join it also reports them.
+// learnersOf reads the arguments of connect and join: IDS [observer] [accepted=E] [version=Z] [CREDENTIALS] [features=N]. A learner reports
+// its features during a join.
 func (r *leaderScene) learnersOf(s *step) (learners []testLearner) {
 	forServers(func(r *leaderScene, s *step, id messages.ServerID) {
 		learners = append(learners, testLearner{
@@ -343,9 +343,18 @@ func (r *leaderScene) learnersOf(s *step) (learners []testLearner) {
 }
 
 // join connects learners and replies to the leader for them until they are up to date, or with the flag syncing until their
-// synchronization has started. It prints only the resulting state.
+// synchronization has started. It prints only the resulting state. The learners have already used their initLimit for catching up, except
+// with the flag catching-up.
 func (r *leaderScene) join(s *step) {
-	r.term.join(!s.flag("syncing"), r.learnersOf(s)...)
+	syncing := s.flag("syncing")
+	catchingUp := s.flag("catching-up")
+	learners := r.learnersOf(s)
+	r.term.join(!syncing, learners...)
+	for _, x := range learners {
+		if state := r.l.learners[x.Server]; state != nil && !catchingUp {
+			state.lag.syncedFor -= r.l.limits.InitLimit
+		}
+	}
 	r.printState(s)
 }
 

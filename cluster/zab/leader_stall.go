@@ -27,7 +27,6 @@ const (
 type leaderHealth struct {
 	leader   *Leader
 	progress progressLog
-	lagged   map[messages.ServerID]bool // learners that were dropped for lag and have not kept up since
 
 	// The state of this server.
 	diskMs  int64         // age of the oldest disk operation if the disk is stalled, otherwise 0

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -62,15 +63,19 @@ func leaderMembers(t testing.TB, current, proposed messages.Membership) LeaderMe
 // testLearner is the information that a learner presents when it connects.
 type testLearner struct {
 	messages.LearnerInfo
-	credentials *messages.Credentials
+	credentials *messages.Credentials // nil means memberCredentials
 	features    messages.Features
+}
+
+// memberCredentials returns the credentials of a member that has no roster. The directory of server 2 is 22.
+func memberCredentials(id messages.ServerID) *messages.Credentials {
+	return &messages.Credentials{Server: id, Directory: 11 * messages.DirectoryID(id), Member: true}
 }
 
 // connect makes the calls that leaderActor makes for a new link and its first message.
 func (r *term) connect(learners ...testLearner) {
 	for _, x := range learners {
-		r.l.roster.introduce(x.Server, x.credentials)
-		r.l.features.announced[x.Server] = x.features != 0
+		r.l.roster.introduce(x.Server, cmp.Or(x.credentials, memberCredentials(x.Server)))
 		r.l.LearnerInfo(&x.LearnerInfo, r.now)
 	}
 }

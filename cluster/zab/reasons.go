@@ -7,10 +7,10 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// The encoding of a Completion has no field for a stage's rejection, and earlier releases close a link on an unknown message. The leader
-// therefore sends the rejection in an additional completion, the carrier, directly after the completion that it belongs to. A carrier has
-// no request id and no error, and its Results hold the rejection record, one byte each. Every release discards a completion without a
-// request id, so the leader does not need to know which release a learner runs.
+// The encoding of a Completion has no field for a stage's rejection, and 0.7 closes a link on an unknown message. The leader therefore
+// sends the rejection in an additional completion, the carrier, directly after the completion that it belongs to. A carrier has no request
+// id and no error, and its Results hold the rejection record, one byte each. Every release discards a completion without a request id, so
+// the leader does not need to know which release a learner runs.
 
 func hasRejection(c messages.Completion) bool { return c.Rejection != nil }
 

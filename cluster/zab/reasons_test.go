@@ -26,7 +26,7 @@ func TestCarriers(t *testing.T) {
 	}
 	sent[0].Rejection, sent[3].Rejection = nil, nil
 	if got := slices.DeleteFunc(received.Items, func(c messages.Completion) bool { return c.Ticket == 0 }); !reflect.DeepEqual(got, sent) {
-		t.Errorf("an earlier release receives %+v, want %+v", got, sent)
+		t.Errorf("a learner that ignores carriers receives %+v, want %+v", got, sent)
 	}
 	plain := &messages.RemoteCompletions{Server: 2, Items: sent}
 	if n := testing.AllocsPerRun(10, func() { mergeCarriers(addCarriers(plain).Items) }); n != 0 {

@@ -18,8 +18,7 @@ import (
 //     leader, one of those lists has each move that was answered. Otherwise the leader's list starts empty at the new epoch.
 //   - A learner receives what it lacks before it adopts the leader's history. If the lists do not connect, any session may have moved.
 //
-// A process that restarts, or follows a leader of an earlier release, has no list. A move in the log would need no such rules, but a
-// reconnect would then wait for the disks.
+// A process that restarts has no list. A move in the log would need no such rules, but a reconnect would then wait for the disks.
 //
 // The list also covers the epochs in between, so a failover survives repeated elections. A planned transfer does not need the list,
 // provided that the named successor leads the next epoch. Scenarios: leader/moves_*.
@@ -91,7 +90,7 @@ type movesForLearner struct{ *messages.SessionMoves }
 
 // learnerMoves is the leader's knowledge of one learner's list.
 type learnerMoves struct {
-	moves     *messages.SessionMoves // its report; nil if it runs an earlier release
+	moves     *messages.SessionMoves // its report; nil until that has arrived
 	keptMoves bool
 }
 

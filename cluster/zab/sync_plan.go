@@ -53,8 +53,8 @@ type SyncPlan struct {
 // to b.Committed. A learner may have transactions that never became history, of any number of earlier epochs; it is told
 // to cut them off and asked again, since nobody but itself knows where its log ends then (ZOOKEEPER-1154).
 //
-// A restore that never became history is cut off as well. A release that doesn't know restores can't do that on its own disk; such a
-// learner comes again until there is a snapshot that replaces all that it has.
+// A restore that never became history is cut off as well. A stored directory may lack the log before the restore. Such a learner cannot
+// truncate, and retries until there is a snapshot that replaces all that it has.
 func planSync(last messages.Zxid, b *BeginSync, log LogView, o SyncOptions) (SyncPlan, error) {
 	p, err := planSteps(last, b, log, o)
 	if p.Step == SendTruncate && persistence.IsRestore(last) {

@@ -45,15 +45,14 @@ type PutRequest struct {
 	// if a member lacks keeper.compatible.
 	ExcessCreates int64
 	// Stored indicates that Data comes from a snapshot or a transaction log, and not from a reply. Custom stages have already had the
-	// opportunity to replace such a value, and cannot replace it again. Earlier releases ignore the field.
+	// opportunity to replace such a value, and cannot replace it again.
 	Stored bool
 }
 
 // Creates64 returns the complete count of creates.
 func (r *PutRequest) Creates64() int64 { return int64(r.Creates) + r.ExcessCreates }
 
-// longCreates replaces a count of creates above 2³¹-1, which then follows as a long. Earlier releases reject a put with a negative
-// count.
+// longCreates replaces a count of creates above 2³¹-1, which then follows as a long.
 const longCreates = math.MinInt32
 
 // Append appends the record.

@@ -78,9 +78,9 @@ type WalkRequest struct {
 	// number of subtrees, and the Depth field limits how many levels below the first node their roots may be.
 	Usage       bool
 	Depth, Most int32
-	// LongCreates indicates that the client can read counts of creates above 2³¹-1. Earlier releases neither send nor read the field.
+	// LongCreates indicates that the client can read counts of creates above 2³¹-1. It is optional on the wire.
 	LongCreates bool
-	// Single limits the walk to its first node; see IsLookup. It is sent only with LongCreates, and earlier releases ignore it.
+	// Single limits the walk to its first node; see IsLookup. It is sent only with LongCreates.
 	Single bool
 }
 

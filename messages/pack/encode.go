@@ -19,8 +19,8 @@ const (
 	// MaxBody is the longest body in bytes that servers of all releases read. Batches stay far below it (messages.BatchBytes), and so
 	// does what a request may become (messages.MaxTxnBytes).
 	MaxBody = 256 << 20
-	// LongestBody is the longest body that is written or read. Logs of earlier releases may have transactions of up to a GiB: the ends
-	// of sessions with very many ephemerals (ZOOKEEPER-4306). A learner must be able to get these.
+	// LongestBody is the longest body that is written or read. Logs that were written without MaxTxnBytes may have transactions of up to a
+	// GiB: the ends of sessions with very many ephemerals (ZOOKEEPER-4306). A learner must be able to get these.
 	LongestBody = 1<<30 + 1<<20
 )
 

@@ -67,7 +67,7 @@ func (l *lister) addNodes(f lineage.Base, first bool) (present bool, err error) 
 		if restored := persistence.IsRestore(n.Mzxid); restored || (!first && n.Mzxid <= was) {
 			c.TimeMs = 0
 			c.PutBack = true
-			if !restored { // a restore by an earlier release preserved the zxids
+			if !restored { // a stored restore may have preserved the zxids
 				c.Zxid = f.Zxid
 			}
 		}

@@ -47,7 +47,7 @@ func (t *Tree) statDigest(path uint64, nd *node) uint64 {
 	h = mix(h, uint64(t.ctime(nd)))
 	h = mix(h, uint64(t.mtime(nd)))
 	h = mix(h, uint64(uint32(nd.version))<<32|uint64(uint32(creates)))
-	if creates > math.MaxInt32 { // the digest of other nodes must equal that of earlier releases
+	if creates > math.MaxInt32 { // the digest of other nodes must not change, because members compare it
 		h = mix(h, uint64(creates))
 	}
 	h = mix(h, uint64(uint32(x.aversion)))

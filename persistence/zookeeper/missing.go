@@ -56,7 +56,7 @@ func (r *reader) markedAsExport() bool {
 	return err == nil && binary.BigEndian.Uint64(head[8:]) == exportDatabase
 }
 
-// recordedAsExport recognizes the export of an earlier release, which did not mark its snapshots. It relies on modification times,
+// recordedAsExport recognizes an export whose snapshots lack the mark. It relies on modification times,
 // which a copy may not preserve, so it is not used for other exports.
 func (r *reader) recordedAsExport() bool {
 	name := path.Join(r.o.DataDir, recordName)

@@ -22,7 +22,7 @@ const recordName = "troupe-export.json"
 // WriteFolder refuses to write to a directory that has newer snapshots.
 type record struct {
 	Zxid uint64 `json:"zxid"`
-	// Marked is false in the record of an earlier release, which did not mark the header of its snapshots.
+	// Marked is false in the record of an export whose snapshots lack the mark in their header.
 	Marked bool `json:"marked"`
 }
 

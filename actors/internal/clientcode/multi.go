@@ -8,7 +8,7 @@ import (
 )
 
 // AtLimit marks the completion of a multi in which an operation has exceeded a limit that ZooKeeper does not have. Its code alone looks
-// like an ordinary failure. Only a member of an earlier release passes the mark on to its client.
+// like an ordinary failure. The mark is not passed on to the client.
 var AtLimit = messages.Rejection{Stage: "prep (limit)", Reason: "an operation exceeds a limit; see the leader's log"}
 
 // RefuseMulti returns the header's code and the body of the reply to a refused multi. The request's record may be incomplete. results has

@@ -162,7 +162,7 @@ func (s Store) readAuthorities(f files) (a authorities, err error) {
 	if err != nil {
 		return a, err
 	}
-	// The copies of member-ca.pem that release 0.4 wrote for clients have their CRLs only in a second file.
+	// A client's copy of member-ca.pem may lack its CRLs, which troupe init has then written to a second file.
 	if filepath.Base(s.Path) == "member-ca.pem" {
 		complete, err := Store{Path: filepath.Join(filepath.Dir(s.Path), "member-ca-crl.pem")}.read(f)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

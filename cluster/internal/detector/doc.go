@@ -17,8 +17,8 @@
 //   - The leader's lease ends before an election that this package has caused can succeed (lease.go).
 //   - The detector only ever ends a role earlier than syncLimit would. Zab's safety does not depend on it.
 //
-// A member takes part only on links whose Hello has link.HeartbeatFlag. An earlier release, and a member with failover.leaderTimeout=0,
-// therefore never suspects a leader and is never suspected. If the other members are no quorum, syncLimit alone applies.
+// A member takes part only on links whose Hello has link.HeartbeatFlag. A member with failover.leaderTimeout=0 therefore never suspects a
+// leader and is never suspected. If the other members are no quorum, syncLimit alone applies.
 //
 // The logic has no clock, and all times are monotonic milliseconds. The scenarios in testdata pin the rules.
 package detector

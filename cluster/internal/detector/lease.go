@@ -25,7 +25,7 @@ import (
 //
 // A member of a successor's quorum may join the old leader again, which steps down only when it sees that member's epoch. Such a member
 // acknowledges no heartbeat, and every quorum has one, so no acknowledgment renews the lease of a leader that has been replaced.
-// Members of release 0.6 and earlier lack this rule. A first heartbeat still extends that lease once, but it confirms no session.
+// A first heartbeat still extends that lease once, but it confirms no session.
 //
 // A leader whose lease has lapsed does not step down, because its followers may only have been paused. Its clients wait, and so do those
 // of the learners that still receive its heartbeats, because these may be in the same minority.

@@ -12,8 +12,8 @@ import (
 // one by one. Only then does the learner accuse the leader, by naming it in its Suspicions.
 //
 // A learner whose timeout has passed joins another server's accusation immediately. The last member of a quorum to lose the leader is not
-// isolated, so a real failure is noticed no later than the timeout. That also holds with release 0.3, which ignores empty Suspicions and
-// accuses without this check. These rules only delay a departure, so they break no promise that the lease relies on.
+// isolated, so a real failure is noticed no later than the timeout. These rules only delay a departure, so they break no promise that the
+// lease relies on.
 
 // watch is the detector's state on a server that has had a heartbeat from a leader. It outlasts the learner's role until the next one
 // begins, because the other members need this server's suspicion for their quorum.

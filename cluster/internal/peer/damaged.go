@@ -59,7 +59,7 @@ func (m *Machine) loadFailed(err error) {
 	})
 }
 
-func lostOnlyPromise(d *persistence.Doubt) bool { return d.Reason() == persistence.DoubtPromiseLost }
+func lostOnlyPromise(d *persistence.Doubt) bool { return d.Reason == persistence.DoubtPromiseLost }
 
 // mayRenew reports whether a member that has only lost a promise can use a new id without a leader: every voter is present for a roll
 // call, or the operator lets the directory vote without admission. The new id hides the doubt from the roll call, so this server checks
@@ -78,7 +78,7 @@ func (s *damaged) mayRenew() bool {
 
 // salvageFor executes a recovery order after the files have been tried again. It may wait.
 func (m *Machine) salvageFor(e Recover) {
-	if s, ok := m.state.(*damaged); ok && m.identity.damage.Reason().HistoryLoads() {
+	if s, ok := m.state.(*damaged); ok && m.identity.damage.Reason.HistoryLoads() {
 		doubt := m.identity.damage
 		if err := checkOrder(&e.Order.Mark, doubt.Last, Epochs{Accepted: doubt.Accepted, Current: doubt.Current}); err != nil {
 			m.answer(e.Answer, err)
@@ -103,7 +103,7 @@ func (s *damaged) fence(e Fence) {
 		s.reload()
 	}
 	s.then(func() {
-		if now := s.identity.damage; now == nil || now.Last != compared.Last || now.Reason().HidesFiles() {
+		if now := s.identity.damage; now == nil || now.Last != compared.Last || now.Reason.HidesFiles() {
 			s.outdated(e)
 			return
 		}
@@ -115,10 +115,11 @@ func (s *damaged) fence(e Fence) {
 func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
 	doubt := persistence.Doubt{Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: ms.m.data.Tree.LastZxid()}
 	doubt.Mark, _ = persistence.RecoveryMarkOf(ms.m.data.Tree)
+	doubt.Reason = persistence.DoubtRecordLost
 	if disk.Denied(ms.damage) {
-		return doubt.WithReason(persistence.DoubtInaccessible)
+		doubt.Reason = persistence.DoubtInaccessible
 	}
-	return doubt.WithReason(persistence.DoubtRecordLost)
+	return &doubt
 }
 
 // mayHaveOtherVoters uses the roster if the membership is lost, because the configuration of a founder may list only itself.
@@ -186,9 +187,10 @@ func (s *damaged) repair(task Task) {
 func (s *damaged) reload() {
 	s.onDisk(ReadFiles{}, func(outcome Done) {
 		if disk.Denied(outcome.Err) {
-			doubt := s.identity.damage.WithReason(persistence.DoubtInaccessible)
+			doubt := *s.identity.damage
+			doubt.Reason = persistence.DoubtInaccessible
 			doubt.Err = outcome.Err
-			outcome.Err = doubt
+			outcome.Err = &doubt
 		}
 		if outcome.Err != nil {
 			s.loadFailed(outcome.Err)

@@ -39,11 +39,6 @@ func (id *identity) saveFeatures(entries []messages.FeatureEntry) {
 	id.tryStore(id.Identity)
 }
 
-// noteEarlierLeader records that the leader of an epoch runs an earlier release, because it has sent no list. It may wait.
-func (id *identity) noteEarlierLeader(epoch uint32) {
-	id.saveFeatures(roster.Features(id.Features).Write(id.m.status.Leader, messages.FeatureSeen, epoch))
-}
-
 // commonFeatures returns the features that all current members have, and the members that lack ClickHouse Keeper's extensions.
 func (id *identity) commonFeatures() (common messages.Features, blockers []KeeperBlocker) {
 	m, known := id.m, id.features()

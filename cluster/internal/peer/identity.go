@@ -234,9 +234,8 @@ func (id *identity) retryRoster() {
 	}
 }
 
-// synchronized records that this server has an established leader's history. A leader from a release that predates identities never
-// admits directories, but counts every follower toward its quorum. From then on the directory is therefore trusted, which lets it vote
-// without admission, unless the history is in memory only. It may wait.
+// synchronized records that this server has an established leader's history. The directory is then a member's, unless the history is in
+// memory only. It may wait.
 func (id *identity) synchronized(onDisk bool) {
 	m := id.m
 	id.differs, id.forked, id.outvoted = "", "", false
@@ -251,7 +250,7 @@ func (id *identity) synchronized(onDisk bool) {
 		next := id.Identity
 		next.Indispensable = counts && id.indispensable()
 		if counts && next.AdmittedAs != m.config.Self {
-			next.Member, next.Trusted = true, next.Trusted || roster.StandingOf(id.credentials(), id.known) == roster.New
+			next.Member = true
 		}
 		id.store(next, func(err error) {
 			if err != nil {

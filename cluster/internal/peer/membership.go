@@ -261,8 +261,8 @@ func (ms *membership) ensemble() stage.Ensemble {
 	if ms.m.config.Alone {
 		return stage.Ensemble{}
 	}
-	earlier := roster.Features(ms.m.identity.Features).Lack(ms.Current(), messages.FeatureMemberLists)
-	return stage.Ensemble{Members: ms.Current(), Quorum: isQuorum, EarlierRelease: earlier}
+	lacks := roster.Features(ms.m.identity.Features).Lack(ms.Current(), messages.FeatureMemberLists)
+	return stage.Ensemble{Members: ms.Current(), Quorum: isQuorum, LacksLists: lacks}
 }
 
 // isQuorum reports whether servers are a quorum of a membership.

@@ -90,11 +90,14 @@ var (
 	endCauses  = map[string]zab.EndCause{"CutOff": zab.EndedCutOff, "DiskFull": zab.EndedDiskFull, "LeftBehind": zab.EndedLeftBehind}
 	errorNames = map[string]error{
 		"ok": nil, "full": disk.ErrFull, "retry": roster.ErrRetry, "unchanged": persistence.ErrNotReplaced,
-		"blocked": &persistence.Doubt{Err: fs.ErrPermission, Blocked: true}, "denied": fs.ErrPermission,
-		"moved":   &persistence.Doubt{Err: persistence.ErrLogMissing, Blocked: true, Replaceable: true},
-		"short":   &persistence.Doubt{Err: persistence.ErrLogMissing, Accepted: 1, Current: 1, Last: zxidOf("1.5"), Usable: true},
-		"epoch":   &persistence.Doubt{Err: disk.ErrDamaged, Usable: true, Renewable: true},
-		"damaged": &persistence.Doubt{Err: persistence.ErrRepairable}, "digest": DigestError{Zxid: messages.MakeZxid(1, 4), Path: "/a"},
+		"blocked": &persistence.Doubt{Err: fs.ErrPermission, Reason: persistence.DoubtInaccessible}, "denied": fs.ErrPermission,
+		"moved": &persistence.Doubt{Err: persistence.ErrLogMissing, Reason: persistence.DoubtLogElsewhere},
+		"short": &persistence.Doubt{
+			Err: persistence.ErrLogMissing, Accepted: 1, Current: 1, Last: zxidOf("1.5"), Reason: persistence.DoubtLogShort,
+		},
+		"epoch":   &persistence.Doubt{Err: disk.ErrDamaged, Reason: persistence.DoubtPromiseLost},
+		"damaged": &persistence.Doubt{Err: persistence.ErrRepairable, Reason: persistence.DoubtHistoryDamaged},
+		"digest":  DigestError{Zxid: messages.MakeZxid(1, 4), Path: "/a"},
 	}
 )
 

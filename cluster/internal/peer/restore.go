@@ -11,8 +11,7 @@ import (
 )
 
 // To Zab, a restore is a single transaction that replaces the whole tree. That transaction is the last of the leader's epoch, and behaves
-// like any proposal that only the leader has logged. It therefore needs no new message or log record, and early 0.1 members, which have no
-// restore, can take part.
+// like any proposal that only the leader has logged. It therefore needs no new message or log record.
 //
 //  1. The leader writes the backup's tree to a temporary snapshot next to its state, while clients are served.
 //  2. The prep stage is paused until everything is committed and answered (zab/leader_restore.go). The leader's stages then stop, while its
@@ -33,12 +32,9 @@ import (
 //     quorum includes a server with the restored state, it elects that server. Otherwise the old state continues. There is no third
 //     outcome, because the tree comes from one snapshot and the log cannot be replayed across the restore: the next log segment records
 //     that it starts after the restore, not after the previous record.
-//   - A server with a restore that was never committed is told to truncate it, by a leader of any release. It removes that snapshot and
-//     returns to its old log, which has everything that it acknowledged. This is the only kind of snapshot that may hold uncommitted data.
-//     It is recognized by its zxid, and is removed only while no transaction is logged after it.
-//   - An early 0.1 member deletes its log when it installs the snapshot, so it must refuse to truncate an uncommitted restore. This can
-//     happen with five or more voters, if that member and the leader die at the same time. The member then waits for the next snapshot from
-//     a leader that supports restores.
+//   - A server with a restore that was never committed is told to truncate it. It removes that snapshot and returns to its old log, which
+//     has everything that it acknowledged. This is the only kind of snapshot that may hold uncommitted data. It is recognized by its zxid,
+//     and is removed only while no transaction is logged after it.
 //   - A member that was down cannot bring the old state back. All of its zxids are below the restore's, so it loses elections and receives
 //     the snapshot (zab scenario sync_plan/restore).
 //   - Sessions are not restored, because their ephemeral nodes would belong to clients that hold other locks by now. Each client is told
@@ -46,7 +42,7 @@ import (
 //   - New sessions are refused until no member can still be serving an old session (actors/prep/actor_fence.go). The restored tree stores a
 //     delay of max(syncLimit + 2 ticks, longest session timeout), which is cleared when the first session is created. Every leader applies
 //     the delay from the start of its own term, even after a restart. By its end, any partitioned member has stopped serving, and its
-//     clients' sessions have timed out anyway. An early 0.1 leader does not apply the delay.
+//     clients' sessions have timed out anyway.
 //   - That delay ends early once every member has synchronized with the leader, because a member closes its client connections before it
 //     synchronizes. A client that is partitioned from its own server notices only at its read timeout. Until then the raised counters act
 //     as a fence: the versions that the client knows are no longer valid.

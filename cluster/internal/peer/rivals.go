@@ -142,7 +142,7 @@ func (r *rivals) adoptSuccessor(other *messages.Credentials) {
 			id.merge(other)
 			return
 		}
-		r.m.log(Warn, "the ensemble received a new id after it had run a release without identities; joining it with a new data directory",
+		r.m.log(Warn, "the ensemble received a new id while most members had none stored; joining it with a new data directory",
 			"former", former, "ensemble", other.Roster.Ensemble)
 		id.standingChanged()
 	})

@@ -14,8 +14,7 @@ import (
 // actor or a learner actor.
 type role struct {
 	*Machine
-	removed           bool // this server was a member when the role started and has since been removed
-	leaderHasFeatures bool // the leader has sent its list of the members' features
+	removed bool // this server was a member when the role started and has since been removed
 }
 
 // origin is the history from which a role starts.
@@ -142,7 +141,6 @@ func (r *role) handle(event Event) {
 	case *zab.SaveRoster:
 		r.identity.saveRoster(e)
 	case *zab.SaveFeatures:
-		r.leaderHasFeatures = true
 		r.identity.saveFeatures(e.Entries)
 	case *zab.TreeDiffers:
 		r.identity.digestMismatch(e)
@@ -207,11 +205,6 @@ func (r *role) learnerActive(e *zab.LearnerActive, next func(establishedRole)) {
 	onDisk := e.State == nil || e.State.Full == nil
 	r.members.leaderFound(e.Committed)
 	r.then(
-		func() {
-			if !r.leaderHasFeatures && !r.following.active() {
-				r.identity.noteEarlierLeader(e.Epoch)
-			}
-		},
 		func() { r.identity.synchronized(onDisk) },
 		func() {
 			if e.State != nil {

@@ -6,63 +6,73 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Status is what the machine publishes about this server. The public type cluster.PeerStatus documents the fields.
+// Status is what the peer publishes about this server.
 type Status struct {
-	State     messages.ServerState
-	Leader    messages.ServerID
-	Epoch     uint32
-	Members   messages.Membership
-	Moved     []messages.Member
-	Round     uint64
-	Elections zab.Tally
-	Looking   int64
-	Transfers int64
-	SinceUs   int64
-	ReadOnly  bool
-	Lagging   bool
-	Candidacy *Candidacy
+	// The peer actor sets these two fields.
+	ID    messages.ServerID
+	Alone bool // it is the only member, and was standalone before it started to follow ZooKeeper
 
-	List            messages.Membership
-	Founders        int
-	LastEnd         *RoleEnd
-	TransferFault   string
+	State     messages.ServerState
+	Leader    messages.ServerID   // this server itself if it leads; 0 while it is looking
+	Epoch     uint32              // the leader's epoch; 0 until one is known
+	Members   messages.Membership // in effect, with the addresses in this server's list
+	Moved     []messages.Member   // the new addresses of members, until a reconfiguration has put them into Members
+	Round     uint64              // of the last election
+	Elections zab.Tally           // the durations of elections in milliseconds; Count is how many have ended
+	Looking   int64               // how many elections have started
+	Transfers int64               // how many leadership transfers it has taken part in
+	SinceUs   int64               // when the state started, in monotonic microseconds
+	ReadOnly  bool                // it is looking, and serves reads meanwhile
+	Lagging   bool                // it follows a leader, but serves no clients because its data is more than syncLimit old
+	Candidacy *Candidacy          // of the current search; nil if there is none
+
+	// List has the server.N lines, which need not be in effect. It is empty for a server that has joined.
+	List messages.Membership
+	// Founders is how many servers this one waits for to found an ensemble. It is 0 if it knows of an ensemble, or needs only a quorum.
+	Founders int
+	LastEnd  *RoleEnd // nil if no role has ended yet
+	// TransferFault is the fault that caused the last of Transfers. It is empty if there was none, or if another server was the leader.
+	TransferFault string
+	// UnsteadyUntilUs is the monotonic time before which this server may fall behind again, because it has just been lagging or
+	// has repeatedly lost its leader.
 	UnsteadyUntilUs int64
 
-	Recovery  *messages.RecoveryMark
-	Ensemble  messages.EnsembleID
+	Recovery  *messages.RecoveryMark // the last recovery in this server's history; nil if there was none
+	Ensemble  messages.EnsembleID    // 0 until a quorum has confirmed one
 	Directory messages.DirectoryID
-	Excluded  *Exclusion
+	Excluded  *Exclusion // nil unless this server is kept from voting or serving
 
-	KeeperBlockers []KeeperBlocker
-	CommonFeatures messages.Features // those that all members are known to have
-	Features       []messages.FeatureEntry
+	KeeperBlockers []KeeperBlocker         // members that are not known to have keeper.compatible=true
+	CommonFeatures messages.Features       // those that all members are known to have
+	Features       []messages.FeatureEntry // the last known features of each server; must not be modified
 }
 
-// Candidacy has the fields of cluster.Candidacy.
+// Candidacy describes the history of a server that is looking for a leader.
 type Candidacy struct {
-	Accepted, Current uint32
-	Last              messages.Zxid
-	Abstains          bool
+	Accepted, Current uint32        // epochs: the newest one that it has promised to follow, and that of its history
+	Last              messages.Zxid // where its history ends
+	Abstains          bool          // it has lost data, and does not vote
 	Proposed          messages.Membership
-	Standalone        *persistence.StandaloneRun
-	Doubt             *persistence.Doubt
+	Standalone        *persistence.StandaloneRun // nil unless its history ends with standalone transactions
+	Doubt             *persistence.Doubt         // nil unless its files fail their checks; the history is then the one that it can read
 }
 
-// RoleEnd has the fields of cluster.RoleEnd.
+// RoleEnd records why a server's last role ended, so that status can explain why the server does not serve.
 type RoleEnd struct {
-	Reason   string
-	Cause    zab.EndCause
-	Leader   messages.ServerID
-	CutOff   bool
+	Reason string
+	Cause  zab.EndCause
+	Leader messages.ServerID // the leader of that role, which may be this server
+	CutOff bool              // the others had stopped responding, so they may have considered this server absent while it still served
+	// Failures counts the consecutive roles that ended before they served clients. It is 0 if the last role served.
 	Failures int
-	FirstUs  int64
-	LastUs   int64
+	FirstUs  int64 // when the first role ended since the server last served, in monotonic microseconds
+	LastUs   int64 // when the last role ended
 }
 
-// KeeperBlocker has the fields of cluster.KeeperBlocker.
+// KeeperBlocker is a member that keeps the ensemble from using ClickHouse Keeper's extensions.
 type KeeperBlocker struct {
 	Server   messages.ServerID
-	Features messages.Features
+	Features messages.Features // the last known ones
 }
 
 // status maintains the Status. A change becomes visible with the next call of show.

@@ -14,8 +14,7 @@
 // Zab assumes that a server id stands for one disk that never forgets anything. The roster enforces this: it holds the ensemble id and, for
 // each server id, the id of its data directory. The leader maintains it (cluster/zab/leader_roster.go, scenarios leader/roster_*).
 //
-//   - The roster is a file that the leader replicates, not part of the tree or the membership. Clients can read both of those, and 0.1
-//     rejects a membership with unknown fields.
+//   - The roster is a file that the leader replicates, not part of the tree or the membership. Clients can read both of those.
 //   - The ensemble id is enforced only once it is confirmed. Otherwise a first leader that crashed could keep an id that no other member
 //     has.
 //   - Calls exchange no credentials, because "troupe status" and "troupe recover" must reach excluded servers.
@@ -25,10 +24,10 @@
 //     cannot tell a first start from a lost disk. This has a cost: if bootstrapExpect lets two of three servers found an ensemble and one
 //     of them stops, the third cannot complete a quorum unless it has synchronized before. By default this cannot happen, because the first
 //     leader waits for all voters, and admits them.
-//   - A directory from early 0.1, which has no identity, is admitted on first contact, which rolling upgrades require.
+//   - A member's directory that was stored without an identity is admitted on first contact.
 //
 // # Limits
 //
-// A copy of a member's own directory has the same id, so a rollback to such a copy is not detected. Neither is a standalone run of 0.1 on a
-// directory that already has the file "origin".
+// A copy of a member's own directory has the same id, so a rollback to such a copy is not detected. Neither is a standalone run that has
+// left the file "origin" unchanged.
 package roster

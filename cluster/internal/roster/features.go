@@ -7,8 +7,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Features lists the last known features of each server, sorted by id. It is separate from the roster's entries, because earlier releases
-// reject those if they have more fields. A list is never modified, so it can be shared.
+// Features lists the last known features of each server, sorted by id. It is separate from the roster's entries, because a message cannot
+// gain a field. A list is never modified, so it can be shared.
 type Features []messages.FeatureEntry
 
 func (f Features) search(server messages.ServerID) (int, bool) {

@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Two ensembles can claim the same server: after an accidental second bootstrap, after a deliberate rebuild, and after a release that
-// predates identities has replaced most directories. The functions here tell these cases apart by the two rosters.
+// Two ensembles can claim the same server: after an accidental second bootstrap, after a deliberate rebuild, and after most directories
+// were replaced by ones without an identity. The functions here tell these cases apart by the two rosters.
 //
 // An ensemble's age comes from the wall clock of the leader that created its id. An ensemble counts as rebuilt if it started from a backup
 // or a standalone server and has two directories, or if it has three and one of them has the old server's id. An import from ZooKeeper does
@@ -91,8 +91,8 @@ func directories(r messages.Roster) []messages.RosterEntry {
 }
 
 // Succeeds reports whether the other server's ensemble is this server's (own) ensemble under a newer id. That happens if most
-// directories are replaced while a release that predates identities runs, and are upgraded before a directory that still has the former
-// id. The newer roster then lists this server at its address, without a directory.
+// directories were replaced by ones without an identity, and those get an id before they meet a directory that still has the former id. The
+// newer roster then lists this server at its address, without a directory.
 func Succeeds(other, own *messages.Credentials) bool {
 	newer, former := other.Roster, own.Roster
 	if !Conflict(former, newer) || originOf(newer) != Upgraded || newer.CreatedMs <= former.CreatedMs {

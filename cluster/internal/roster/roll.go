@@ -42,7 +42,8 @@ type Roll struct {
 	Roster  messages.Roster // merged from the rosters of all present servers
 	Members messages.Membership
 	Rules   []quorum.Rule
-	// Present has the credentials of each connected voter. The value is nil for a release that predates identities.
+	// Present has the credentials of each connected voter. The value is nil if they were not recorded, as on a link from before a takeover
+	// from ZooKeeper.
 	Present map[messages.ServerID]*messages.Credentials
 	// Incomplete lists the present voters that report that they may have lost a part of their data.
 	Incomplete []messages.ServerID

@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// disks has the credentials of the servers 1 to 3. A nil element is a release that predates identities.
+// disks has the credentials of the servers 1 to 3. A nil element is a server whose credentials were not recorded.
 type disks [3]*messages.Credentials
 
 var (
@@ -58,7 +58,7 @@ func TestRollCallIsNeededWithoutAQuorumOfAdmittedDirectories(t *testing.T) {
 		needed  bool
 	}{
 		"two are admitted":         {present: disks{usedDisk(11), usedDisk(12), emptyDisk}},
-		"one runs an old release":  {present: disks{usedDisk(11), nil, emptyDisk}},
+		"one is not recorded":      {present: disks{usedDisk(11), nil, emptyDisk}},
 		"one is admitted":          {present: disks{usedDisk(11), emptyDisk, emptyDisk}, needed: true},
 		"one of the two is absent": {present: disks{usedDisk(11), usedDisk(12), emptyDisk}, absent: 2, needed: true},
 	} {
@@ -85,7 +85,7 @@ func TestRollCallWaitsIfAMajorityHasLostItsData(t *testing.T) {
 		"the third was in every quorum":      {emptyDisk, soleDisk, nil, false},
 		"it was, but has lost a part":        {emptyDisk, soleDisk, []messages.ServerID{3}, true},
 		"the third is trusted, not admitted": {emptyDisk, &messages.Credentials{Directory: 13, Trusted: true}, nil, true},
-		"the third runs an old release":      {emptyDisk, nil, nil, true},
+		"the third is not recorded":          {emptyDisk, nil, nil, true},
 	} {
 		roll := rollOf(disks{c.first, emptyDisk, c.third})
 		roll.Incomplete = c.incomplete
@@ -125,7 +125,7 @@ func TestRollCallWaitsForDirectoriesThatWereLeftBehind(t *testing.T) {
 		waits    bool
 	}{
 		"both have copies":               {[2]messages.DirectoryID{11, 12}, disks{usedDisk(13), usedDisk(13), usedDisk(13)}, true},
-		"the third runs an old release":  {[2]messages.DirectoryID{11, 12}, disks{usedDisk(13), usedDisk(13), nil}, true},
+		"the third is not recorded":      {[2]messages.DirectoryID{11, 12}, disks{usedDisk(13), usedDisk(13), nil}, true},
 		"the former ones were copies":    {[2]messages.DirectoryID{13, 13}, disks{usedDisk(21), usedDisk(22), usedDisk(13)}, true},
 		"one has taken its own along":    {[2]messages.DirectoryID{11, 12}, disks{usedDisk(11), usedDisk(13), usedDisk(13)}, false},
 		"they have swapped theirs":       {[2]messages.DirectoryID{11, 12}, disks{usedDisk(12), usedDisk(11), usedDisk(13)}, false},

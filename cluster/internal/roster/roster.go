@@ -90,7 +90,7 @@ func StandingOf(c *messages.Credentials, r messages.Roster) Standing {
 		return Replaced
 	case c.Trusted:
 		return Voting
-	case e.Directory == 0 && c.Member: // the server is being upgraded from a release that predates identities
+	case e.Directory == 0 && c.Member: // a member's directory that was stored without an identity
 		return Voting
 	case !listed && c.Empty: // no directory can have acknowledged anything under this id
 		return Voting

@@ -34,7 +34,7 @@ func TestStanding(t *testing.T) {
 		"emptied":                       {messages.Credentials{Server: 1, Directory: 99, Empty: true}, New},
 		"emptied, with initialize":      {messages.Credentials{Server: 1, Directory: 99, Empty: true, Trusted: true}, Voting},
 		"another member's directory":    {messages.Credentials{Server: 1, Directory: 12}, New},
-		"earlier release, id taken":     {messages.Credentials{Server: 1, Directory: 99, Member: true}, New},
+		"no identity, id taken":         {messages.Credentials{Server: 1, Directory: 99, Member: true}, New},
 		"replaced":                      {messages.Credentials{Server: 1, Directory: 99, Admitted: true, Member: true}, Replaced},
 		"replaced, with initialize":     {messages.Credentials{Server: 1, Directory: 99, Admitted: true, Trusted: true}, Replaced},
 		"being upgraded":                {messages.Credentials{Server: 3, Directory: 13, Member: true}, Voting},

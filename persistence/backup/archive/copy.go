@@ -37,8 +37,8 @@ const (
 	currentBytesPerCopy = currentBytesPerUpload / 6
 	// maxAppendBytes limits an append to a copy, which is held in memory and whose fsync can delay that of the log.
 	maxAppendBytes = 4 << 20
-	// currentSuffix ends the name of the directory for unfinished segments. Releases up to 0.3 read it like the log of another server. Among
-	// the finished segments, they would take a partial copy for a complete one.
+	// currentSuffix ends the name of the directory for unfinished segments. Among the finished segments, a partial copy could be taken for
+	// a complete one.
 	currentSuffix = "-current"
 )
 

@@ -40,7 +40,7 @@ func (env *Environment) Condition() (c Condition) {
 		return c
 	}
 	if s.Candidacy != nil && s.Candidacy.Doubt != nil {
-		c.FilesUnusable = s.Candidacy.Doubt.Reason().HidesFiles()
+		c.FilesUnusable = s.Candidacy.Doubt.Reason.HidesFiles()
 	} else if env.Store != nil {
 		problems, failure := env.Store.Damage()
 		c.FilesUnusable = env.Store.Obstacle() != nil || (len(problems) > 0 && failure != nil)

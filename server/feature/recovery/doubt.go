@@ -41,7 +41,7 @@ func (s *State) SetCandidacy(c *cluster.Candidacy, mayVote bool) {
 	case d != nil:
 		s.Abstains, s.Excluded = true, cmp.Or(s.Excluded, cluster.ExcludedDamaged)
 		s.Doubt = &Doubt{
-			Cause: d.Error(), Reason: d.Reason(), Recorded: d.Recorded, Closed: d.Closed, Unrecorded: d.Unrecorded, Unsynced: !mayVote,
+			Cause: d.Error(), Reason: d.Reason, Recorded: d.Recorded, Closed: d.Closed, Unrecorded: d.Unrecorded, Unsynced: !mayVote,
 		}
 	case !mayVote:
 		s.Abstains = true

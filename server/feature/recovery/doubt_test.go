@@ -20,8 +20,10 @@ func TestHistoriesOfAbstainingMembers(t *testing.T) {
 			s.SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: epoch, Last: s.Last, Abstains: true, Doubt: doubt}, doubt != nil)
 		}
 	}
-	usable := &persistence.Doubt{Usable: true}
-	renewable := &persistence.Doubt{Usable: true, Renewable: true}
+	usable := &persistence.Doubt{Reason: persistence.DoubtLogShort}
+	damaged := &persistence.Doubt{Reason: persistence.DoubtHistoryDamaged}
+	blocked := &persistence.Doubt{Reason: persistence.DoubtInaccessible}
+	renewable := &persistence.Doubt{Reason: persistence.DoubtPromiseLost}
 	for name, c := range map[string]struct {
 		last     uint32
 		change   func(*State)
@@ -34,9 +36,9 @@ func TestHistoriesOfAbstainingMembers(t *testing.T) {
 		"a cut log":                  {last: 9, change: abstains(5, nil), dataOf: 1},
 		"the same history":           {last: 7, change: abstains(5, usable), dataOf: 2},
 		"a short log, a later epoch": {last: 3, change: abstains(6, usable), dataOf: 2},
-		"an older damaged log":       {last: 3, change: abstains(5, &persistence.Doubt{}), dataOf: 2},
-		"a newer damaged log":        {last: 9, change: abstains(5, &persistence.Doubt{}), obstacle: "newer data than server 2"},
-		"an unmounted log":           {last: 3, change: abstains(5, &persistence.Doubt{Blocked: true}), obstacle: "mount"},
+		"an older damaged log":       {last: 3, change: abstains(5, damaged), dataOf: 2},
+		"a newer damaged log":        {last: 9, change: abstains(5, damaged), obstacle: "newer data than server 2"},
+		"an unmounted log":           {last: 3, change: abstains(5, blocked), obstacle: "mount"},
 		"0.3 with a newer history":   {last: 9, change: func(s *State) { s.Abstains = true }, obstacle: "this release"},
 		"0.3 with damaged files": {
 			change: func(s *State) { s.Abstains, s.Last, s.Excluded = true, 0, cluster.ExcludedDamaged }, obstacle: "this release",
@@ -75,7 +77,7 @@ func TestHistoriesOfAbstainingMembers(t *testing.T) {
 // Server 2 has a higher zxid than the partial history of server 1, but server 3 proves that it was never committed.
 func TestOutdatedHistoryDoesNotHideAPartialOne(t *testing.T) {
 	states := of(5, 0, 0, 0)
-	doubt := &persistence.Doubt{Usable: true, Err: errors.New("the cause")}
+	doubt := &persistence.Doubt{Reason: persistence.DoubtLogShort, Err: errors.New("the cause")}
 	states[0].SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: 6, Last: messages.MakeZxid(3, 12), Abstains: true, Doubt: doubt}, true)
 	states[1].Current, states[1].Last = 4, messages.MakeZxid(4, 1)
 	states[2].Last = messages.MakeZxid(3, 10)

@@ -12,11 +12,11 @@ import (
 
 // doubting gives the first server a doubt. The argument recorded is 0 or the counter of a zxid.
 func doubting(states []State, reason persistence.DoubtReason, recorded uint32) []State {
-	doubt := &persistence.Doubt{Err: errors.New("/logs is empty")}
+	doubt := &persistence.Doubt{Err: errors.New("/logs is empty"), Reason: reason}
 	if recorded != 0 {
 		doubt.Recorded = messages.MakeZxid(5, recorded)
 	}
-	states[0].SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: 5, Last: states[0].Last, Doubt: doubt.WithReason(reason)}, true)
+	states[0].SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: 5, Last: states[0].Last, Doubt: doubt}, true)
 	return states
 }
 

@@ -30,7 +30,7 @@ func CoreFacts(env *words.Environment) *Facts {
 	f.MemberList = differingList(s.List, s.Members)
 	f.AwaitsBootstrap = s.Founders > 1 || (f.ExpectedVoters > 0 && s.Ensemble == 0 && awaitsFirstLeader(s))
 	f.Abstains, f.Lagging = s.Candidacy != nil && s.Candidacy.Abstains, s.Lagging
-	f.Recoverable = f.Abstains && s.Candidacy.Last != 0 && (s.Candidacy.Doubt == nil || s.Candidacy.Doubt.Reason().HistoryLoads())
+	f.Recoverable = f.Abstains && s.Candidacy.Last != 0 && (s.Candidacy.Doubt == nil || s.Candidacy.Doubt.Reason.HistoryLoads())
 	if s.Candidacy != nil {
 		f.history = &recovery.State{ID: s.ID, State: recovery.Looking, Members: f.Membership, Ensemble: s.Ensemble, Mark: s.Recovery}
 		f.history.SetCandidacy(s.Candidacy, !f.Abstains || (env.Store != nil && env.Store.MayVote()))

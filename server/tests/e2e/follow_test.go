@@ -62,6 +62,15 @@ type relay struct {
 	open  map[messages.RequestID]bool // this relay's unanswered requests
 }
 
+// relayGate presents the credentials that the predecessor requires of the learner with this id.
+type relayGate messages.ServerID
+
+func (g relayGate) Credentials() *messages.Credentials {
+	return &messages.Credentials{Server: messages.ServerID(g), Directory: messages.DirectoryID(g), Member: true, Trusted: true}
+}
+func (relayGate) Check(*messages.Credentials) error { return nil }
+func (relayGate) JoinToken() string                 { return "" }
+
 func (a *relay) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
@@ -69,6 +78,7 @@ func (a *relay) Receive(ctx actor.Context) {
 		a.tell(zookeeper.PhaseLooking)
 		_, err := ctx.SpawnNamed(link.New(a.o.Runtime, 1, link.Dial{
 			Network: a.o.Network, Address: a.to.quorum, Timeout: servertest.Timeout, Owner: ctx.Self(), Options: link.LearningOptions(),
+			Gate:  relayGate(a.self),
 			Hello: messages.Hello{Protocol: messages.LinkProtocol, Purpose: messages.ForLearning, From: a.self, To: predecessorID, Incarnation: 1},
 		}), "link")
 		if err != nil {
@@ -113,6 +123,7 @@ func (a *relay) Receive(ctx actor.Context) {
 	case *messages.LeaderInfo, *messages.HistoryCheck, *messages.Truncate, *messages.SnapBegin, *messages.SnapChunk, *messages.History,
 		*messages.UpToDate, *messages.Ping, *messages.Revalidated:
 		ctx.Send(a.owner, m)
+	case *messages.MemberFeatures, *messages.RosterUpdate, *messages.TreeDigest, *messages.DigestQuery: // ZooKeeper sends none of these
 	case actor.SystemMessage, actor.AutoReceiveMessage, engine.Drained, link.Close, *messages.KeepAlive:
 	default: // a message from the learner
 		if a.link != nil {
