@@ -3,15 +3,16 @@ package persistence
 import (
 	"errors"
 	"fmt"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
-	"github.com/troupekeeper/troupe/persistence/snapshot"
-	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"io/fs"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/snapshot"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 func testDataDirOptions(fsys disk.FS) DataDirOptions {
@@ -62,10 +63,10 @@ func firstStart(o DataDirOptions) (*DataDir, error) {
 func TestFirstStartCrashes(t *testing.T) {
 	for changes := 0; ; changes++ {
 		m := disk.NewMemFS()
-		f := disk.NewFaultFS(m)
+		f := disktest.NewFaultFS(m)
 		f.CutPower(changes)
 		_, err := firstStart(testDataDirOptions(f))
-		if err != nil && !errors.Is(err, disk.ErrPowerCut) {
+		if err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 			t.Fatalf("%d changes: %v", changes, err)
 		}
 		for seed := range uint64(40) {
@@ -246,8 +247,8 @@ func TestDataDirDropsTemps(t *testing.T) {
 }
 
 func TestDataDirUnwritable(t *testing.T) {
-	f := disk.NewFaultFS(disk.NewMemFS())
-	f.Inject(disk.Fault{Op: disk.OpMkdir, Err: fs.ErrPermission})
+	f := disktest.NewFaultFS(disk.NewMemFS())
+	f.Inject(disktest.Fault{Op: disktest.OpMkdir, Err: fs.ErrPermission})
 	_, err := OpenDataDir(testDataDirOptions(f))
 	if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "/data/troupe/snapshots") {
 		t.Errorf("%v", err)

@@ -13,9 +13,9 @@ import (
 )
 
 // storeInEpoch returns a store on a new disk, with both epochs set.
-func storeInEpoch(t *testing.T, epoch uint32) (*Store, *disk.FaultFS, *disk.MemFS) {
+func storeInEpoch(t *testing.T, epoch uint32) (*Store, *disktest.FaultFS, *disk.MemFS) {
 	m := disk.NewMemFS()
-	f := disk.NewFaultFS(m)
+	f := disktest.NewFaultFS(m)
 	s, _, err := newLife(1, f).open()
 	disktest.Must(t, err)
 	disktest.Must(t, errors.Join(s.SetEpoch(AcceptedEpochFile, epoch), s.SetEpoch(CurrentEpochFile, epoch)))
@@ -24,7 +24,7 @@ func storeInEpoch(t *testing.T, epoch uint32) (*Store, *disk.FaultFS, *disk.MemF
 }
 
 // fsyncs returns the fsyncs of files and directories since the trace was last taken.
-func fsyncs(f *disk.FaultFS) []string {
+func fsyncs(f *disktest.FaultFS) []string {
 	return slices.DeleteFunc(f.TakeTrace(), func(line string) bool { return !strings.HasPrefix(line, "sync") })
 }
 
@@ -70,15 +70,15 @@ func TestPreparedEpochsSurvivePowerFailures(t *testing.T) {
 
 func TestSetEpochUsesOnlyIntactPreparedFiles(t *testing.T) {
 	for name, c := range map[string]struct {
-		fault  *disk.Fault
+		fault  *disktest.Fault
 		change func(t *testing.T, m *disk.MemFS, file string)
 		epoch  uint32
 		fsyncs int
 	}{
 		"prepared":      {epoch: 4, fsyncs: 1},
 		"another epoch": {epoch: 5, fsyncs: 2},
-		"failed fsync":  {fault: &disk.Fault{Op: disk.OpSync, Nth: 1, Err: disktest.ErrIO, Lose: true}, epoch: 4, fsyncs: 2},
-		"full disk":     {fault: &disk.Fault{Op: disk.OpWrite, Nth: 1, Err: disk.ErrFull, Short: 3}, epoch: 4, fsyncs: 2},
+		"failed fsync":  {fault: &disktest.Fault{Op: disktest.OpSync, Nth: 1, Err: disktest.ErrIO, Lose: true}, epoch: 4, fsyncs: 2},
+		"full disk":     {fault: &disktest.Fault{Op: disktest.OpWrite, Nth: 1, Err: disk.ErrFull, Short: 3}, epoch: 4, fsyncs: 2},
 		"deleted":       {change: func(t *testing.T, m *disk.MemFS, file string) { disktest.Must(t, m.Remove(file)) }, epoch: 4, fsyncs: 2},
 		"damaged":       {change: func(t *testing.T, m *disk.MemFS, file string) { disktest.Flip(t, m, file, 0, 1) }, epoch: 4, fsyncs: 2},
 	} {

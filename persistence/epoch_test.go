@@ -22,7 +22,7 @@ func TestEpochFiles(t *testing.T) {
 	// A crash at any point leaves either the old epoch or the new one.
 	for changes := 0; ; changes++ {
 		base := m.CrashClone(nil)
-		f := disk.NewFaultFS(base)
+		f := disktest.NewFaultFS(base)
 		f.CutPower(changes)
 		writeErr := WriteEpoch(f, "/epochs", AcceptedEpochFile, 4000000000)
 		for seed := range uint64(10) {
@@ -57,7 +57,7 @@ func TestEpochFiles(t *testing.T) {
 			t.Errorf("%q reads as %d", text, got)
 		}
 	}
-	f := disk.NewFaultFS(m)
+	f := disktest.NewFaultFS(m)
 	disktest.Must(t, WriteEpoch(f, "/epochs", CurrentEpochFile, 1))
 	want := []string{"remove currentEpoch.tmp", "create currentEpoch.tmp", "write currentEpoch.tmp [0,18)", "sync currentEpoch.tmp",
 		"rename currentEpoch.tmp currentEpoch", "syncdir epochs"}

@@ -22,7 +22,7 @@ type runningStore struct {
 	*Store
 	t     *testing.T
 	mem   *disk.MemFS
-	fault *disk.FaultFS
+	fault *disktest.FaultFS
 	r     *Recovered
 	guard *Guard
 	now   int64
@@ -40,7 +40,7 @@ func newRunningStore(t *testing.T) *runningStore {
 	t.Helper()
 	s := &runningStore{t: t, mem: disktest.New(t, "data")}
 	disktest.Must(t, disk.WriteFileAtomic(s.mem, "data/myid", []byte("  1\n")))
-	s.fault = disk.NewFaultFS(s.mem)
+	s.fault = disktest.NewFaultFS(s.mem)
 	s.Store, s.r = historyStore(t, s.fault, 20)
 	disktest.Must(t, errors.Join(s.SetEpoch(AcceptedEpochFile, 7), s.r.Log.Roll(), s.WriteSnapshot(s.r.Tree)))
 	disktest.Must(t, errors.Join(s.r.ApplyHistory(history(1, 21, 40)), s.r.Log.Roll(), s.r.ApplyHistory(history(1, 41, 60)), s.r.Log.Sync()))
@@ -116,7 +116,7 @@ var damageKinds = map[string]func(s *runningStore, name string){
 	},
 	"missing": func(s *runningStore, name string) { disktest.RemoveAll(s.t, s.mem, name) },
 	"unreadable": func(s *runningStore, name string) {
-		s.fault.Inject(disk.Fault{Op: disk.OpRead, Pattern: path.Base(name), Err: syscall.EIO})
+		s.fault.Inject(disktest.Fault{Op: disktest.OpRead, Pattern: path.Base(name), Err: syscall.EIO})
 	},
 }
 
@@ -200,7 +200,7 @@ func TestRepairOfDamageSurvivesPowerFailures(t *testing.T) {
 func TestIntactFilesAndValidEditsAreLeftAlone(t *testing.T) {
 	s := newRunningStore(t)
 	disktest.Must(t, disk.WriteFileAtomic(s.mem, "data/myid", []byte("2\n")))
-	s.fault.Inject(disk.Fault{Op: disk.OpRead, Pattern: path.Base(finishedSegment), Nth: 2, Err: syscall.EIO})
+	s.fault.Inject(disktest.Fault{Op: disktest.OpRead, Pattern: path.Base(finishedSegment), Nth: 2, Err: syscall.EIO})
 	disktest.Must(t, s.maintain())
 	if recent, _ := s.Repairs(); len(recent) > 0 || s.fault.Failed() != 1 {
 		t.Errorf("repairs %v after %d failed reads", recent, s.fault.Failed())
@@ -214,7 +214,7 @@ func TestReadErrorsOfAllFilesMoveNothing(t *testing.T) {
 	s := newRunningStore(t)
 	logged := 0
 	s.o.Notice = func(text string) { logged += strings.Count(text, "failed to repair") }
-	s.fault.Inject(disk.Fault{Op: disk.OpRead, Pattern: "[ls]*", Err: syscall.EIO})
+	s.fault.Inject(disktest.Fault{Op: disktest.OpRead, Pattern: "[ls]*", Err: syscall.EIO})
 	if err := s.maintain(); err == nil || logged != 1 {
 		t.Errorf("the repair reports %v, and has logged %d failures", err, logged)
 	}
@@ -226,10 +226,10 @@ func TestReadErrorsOfAllFilesMoveNothing(t *testing.T) {
 }
 
 func TestDeniedAccessIsReportedAndNotRepaired(t *testing.T) {
-	for _, op := range []disk.Op{disk.OpOpen, disk.OpCreate} {
+	for _, op := range []disktest.Op{disktest.OpOpen, disktest.OpCreate} {
 		s := newRunningStore(t)
 		before := s.mem.Tree()
-		s.fault.Inject(disk.Fault{Op: op, Err: fs.ErrPermission})
+		s.fault.Inject(disktest.Fault{Op: op, Err: fs.ErrPermission})
 		disktest.Must(t, s.maintain())
 		s.Maintain(0)
 		if s.Obstacle() == nil || s.mem.Tree() != before {
@@ -246,7 +246,7 @@ func TestDeniedAccessIsReportedAndNotRepaired(t *testing.T) {
 func TestInaccessibleNextSegmentIsNotReserved(t *testing.T) {
 	s := newRunningStore(t)
 	disktest.Must(t, s.r.Log.Reserve())
-	s.fault.Inject(disk.Fault{Op: disk.OpStat, Err: fs.ErrPermission})
+	s.fault.Inject(disktest.Fault{Op: disktest.OpStat, Err: fs.ErrPermission})
 	if err := s.r.Log.Reserve(); !disk.Denied(err) || errors.Is(err, txnlog.ErrFailed) {
 		t.Errorf("Reserve returned %v", err)
 	}
@@ -315,8 +315,8 @@ func TestDirectoryOfAnotherServerIsLeftAlone(t *testing.T) {
 
 func TestCheckOfAnIntactFileUsesTheCache(t *testing.T) {
 	s := newRunningStore(t)
-	device := disk.NewFaultFS(s.mem)
-	device.Inject(disk.Fault{Op: disk.OpRead, Pattern: path.Base(finishedSegment), Err: syscall.EIO})
+	device := disktest.NewFaultFS(s.mem)
+	device.Inject(disktest.Fault{Op: disktest.OpRead, Pattern: path.Base(finishedSegment), Err: syscall.EIO})
 	s.device = device
 	disktest.Must(t, s.CheckFile(finishedSegment))
 }

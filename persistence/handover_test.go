@@ -13,7 +13,7 @@ import (
 // synced before.
 func endedRole(t *testing.T) (*life, *Store, *Recovered, *disk.MemFS) {
 	m := disk.NewMemFS()
-	l := newLife(1, disk.NewFaultFS(m))
+	l := newLife(1, disktest.NewFaultFS(m))
 	s, r, err := l.open()
 	disktest.Must(t, err)
 	disktest.Must(t, l.run(s, r, 5))
@@ -22,7 +22,7 @@ func endedRole(t *testing.T) (*life, *Store, *Recovered, *disk.MemFS) {
 		disktest.Must(t, err)
 		disktest.Must(t, r.Log.Append(uint64(zxid), encoded))
 	}
-	l.o.FS.(*disk.FaultFS).TakeTrace()
+	l.o.FS.(*disktest.FaultFS).TakeTrace()
 	s.KeepLog()
 	disktest.Must(t, s.Guard(r.Log).Release())
 	return l, s, r, m
@@ -32,7 +32,7 @@ func TestResumeWithAKeptLogNeedsOneFsync(t *testing.T) {
 	l, s, r, m := endedRole(t)
 	next, err := s.Resume(r.Tree, clock(), nil)
 	disktest.Must(t, err)
-	if got := fsyncs(l.o.FS.(*disk.FaultFS)); len(got) != 1 || next.Tree.LastZxid() != 7 || len(l.notices) > 0 {
+	if got := fsyncs(l.o.FS.(*disktest.FaultFS)); len(got) != 1 || next.Tree.LastZxid() != 7 || len(l.notices) > 0 {
 		t.Errorf("fsyncs %q, tree at %v, notices %q", got, next.Tree.LastZxid(), l.notices)
 	}
 	for range 2 { // the history that the member votes with is durable, and so are the records of the next role

@@ -162,7 +162,7 @@ func TestSecondImportSurvivesPowerCuts(t *testing.T) {
 		disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
 		writeZooKeeperData(t, fsys, later, 3)
 		putFiles(t, fsys, map[string]string{"data/version-2/log.200000006": emptyZooKeeperLog})
-		fault := disk.NewFaultFS(fsys)
+		fault := disktest.NewFaultFS(fsys)
 		fault.CutPower(cut)
 		_, _, err := openMember(fault)
 		done = err == nil

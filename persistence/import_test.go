@@ -69,10 +69,10 @@ func TestImportSurvivesPowerCuts(t *testing.T) {
 	for cut := 0; ; cut++ {
 		fsys := disk.NewMemFS()
 		writeZooKeeperData(t, fsys, left, 3)
-		fault := disk.NewFaultFS(fsys)
+		fault := disktest.NewFaultFS(fsys)
 		fault.CutPower(cut)
 		_, _, err := openMember(fault)
-		if err != nil && !errors.Is(err, disk.ErrPowerCut) {
+		if err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 			t.Fatalf("cut %d: %v", cut, err)
 		}
 		crashed := fsys.CrashClone(nil)
@@ -138,11 +138,11 @@ func TestImportedEndIsGivenUp(t *testing.T) {
 	for cut := 0; ; cut++ {
 		fsys := disk.NewMemFS()
 		writeZooKeeperData(t, fsys, tail, 2)
-		fault := disk.NewFaultFS(fsys)
+		fault := disktest.NewFaultFS(fsys)
 		s, r := mustOpenMember(t, fault)
 		fault.CutPower(cut)
 		_, err := giveUp(s, r)
-		if err != nil && !errors.Is(err, disk.ErrPowerCut) {
+		if err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 			t.Fatalf("cut %d: %v", cut, err)
 		}
 		s, r = mustOpenMember(t, fsys.CrashClone(nil))

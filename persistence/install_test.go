@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -19,7 +20,7 @@ func TestInstallSurvivesPowerCuts(t *testing.T) {
 	chunk := snapshotChunk(t, leader.Tree)
 	for cut := 0; ; cut++ {
 		fsys := disk.NewMemFS()
-		fault := disk.NewFaultFS(fsys)
+		fault := disktest.NewFaultFS(fsys)
 		s, r := historyStore(t, fault, 3)
 		before := r.Tree.Digest()
 		fault.CutPower(cut)

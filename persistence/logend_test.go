@@ -141,9 +141,9 @@ func TestLogGivenUp(t *testing.T) {
 
 // A record that has become wrong is removed if it cannot be replaced, so that a start accepts the truncated log.
 func TestLogTruncatedOnFullDisk(t *testing.T) {
-	for op, pattern := range map[disk.Op]string{disk.OpWrite: smallfile.LogEnd + "*", disk.OpSyncDir: ownFolder} {
+	for op, pattern := range map[disktest.Op]string{disktest.OpWrite: smallfile.LogEnd + "*", disktest.OpSyncDir: ownFolder} {
 		m := disk.NewMemFS()
-		faulty := disk.NewFaultFS(m)
+		faulty := disktest.NewFaultFS(m)
 		l := newLife(22, faulty)
 		l.every = 0
 		s, r, err := l.open()
@@ -152,7 +152,7 @@ func TestLogTruncatedOnFullDisk(t *testing.T) {
 		disktest.Must(t, r.Log.Roll())
 		disktest.Must(t, l.run(s, r, 5))
 		for nth := range 2 { // the replacement fails, and so does the write in place
-			faulty.Inject(disk.Fault{Op: op, Pattern: pattern, Nth: nth + 1, Err: disk.ErrFull})
+			faulty.Inject(disktest.Fault{Op: op, Pattern: pattern, Nth: nth + 1, Err: disk.ErrFull})
 		}
 		_, err = r.Log.TruncateAfter(3)
 		disktest.Must(t, err)
@@ -232,7 +232,7 @@ func TestEndOfLogIsFresh(t *testing.T) {
 func TestLogContinuesWithoutEndOfLog(t *testing.T) {
 	for _, cause := range []error{disk.ErrFull, fs.ErrPermission} {
 		s := newRunningStore(t)
-		s.fault.Inject(disk.Fault{Op: disk.OpWrite, Pattern: "endOfLog*", Err: cause})
+		s.fault.Inject(disktest.Fault{Op: disktest.OpWrite, Pattern: "endOfLog*", Err: cause})
 		disktest.Must(t, errors.Join(s.r.Log.Roll(), s.r.ApplyHistory(history(1, 61, 62)), s.r.Log.Sync()))
 		before, _ := ReadLogEnd(s.mem, "data")
 		s.fault.Clear()
@@ -370,8 +370,8 @@ func TestReopenLeavesLockedLogAlone(t *testing.T) {
 func TestWithdrawnRecordIsNotLost(t *testing.T) {
 	l := killedMember(t, "")
 	m := l.o.FS.(*disk.MemFS)
-	faulty := disk.NewFaultFS(m)
-	faulty.Inject(disk.Fault{Op: disk.OpWrite, Pattern: smallfile.LogEnd + "*", Err: disk.ErrFull})
+	faulty := disktest.NewFaultFS(m)
+	faulty.Inject(disktest.Fault{Op: disktest.OpWrite, Pattern: smallfile.LogEnd + "*", Err: disk.ErrFull})
 	d := dirAt(faulty, l.o.DataDir, l.o.LogDir)
 	record := logend.Record{Files: d.small, LogDir: d.LogDir, Waiting: func() func() { return func() {} }}
 	if err := record.TrySet(txnlog.End{}); !errors.Is(err, txnlog.ErrEndNotRecorded) {

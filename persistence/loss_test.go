@@ -24,9 +24,9 @@ func TestLossIsReportedUntilConfirmed(t *testing.T) {
 				}
 			}
 			m := copyAt(t, "/data", early, late, late)
-			faulty := disk.NewFaultFS(m)
+			faulty := disktest.NewFaultFS(m)
 			if full {
-				faulty.Inject(disk.Fault{Op: disk.OpCreate, Pattern: "*" + disk.TempSuffix, Err: disk.ErrFull})
+				faulty.Inject(disktest.Fault{Op: disktest.OpCreate, Pattern: "*" + disk.TempSuffix, Err: disk.ErrFull})
 			}
 			faulty.CutPower(changes)
 			l.o.FS = faulty
@@ -34,13 +34,13 @@ func TestLossIsReportedUntilConfirmed(t *testing.T) {
 			interrupted = err != nil
 
 			m = m.CrashClone(nil)
-			faulty = disk.NewFaultFS(m)
+			faulty = disktest.NewFaultFS(m)
 			l.o.FS = faulty
 			s, _, err := l.open()
 			disktest.Must(t, err)
 			s.Maintain(0)
 			expect(s, marker)
-			faulty.Inject(disk.Fault{Op: disk.OpReadDir, Nth: 1, Err: fs.ErrPermission})
+			faulty.Inject(disktest.Fault{Op: disktest.OpReadDir, Nth: 1, Err: fs.ErrPermission})
 			s.Maintain(0)
 			expect(s, marker)
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 func members(t *testing.T, lines string, version messages.Zxid) messages.Membership {
@@ -57,12 +58,12 @@ func TestMembershipCrash(t *testing.T) {
 		for point := 0; !done; point++ {
 			for seed := range uint64(6) {
 				base := fsys.CrashClone(nil)
-				cut := disk.NewFaultFS(base)
+				cut := disktest.NewFaultFS(base)
 				store := openMemStore(t, cut)
 				cut.CutPower(point)
 				err := store.SetMembership(next)
 				done = err == nil
-				if err != nil && !errors.Is(err, disk.ErrPowerCut) {
+				if err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 					t.Fatal(err)
 				}
 				var rng *rand.Rand

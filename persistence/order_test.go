@@ -57,7 +57,7 @@ func TestRecoveryOrderCrash(t *testing.T) {
 		for done := false; !done; points++ {
 			for seed := range uint64(3) {
 				base := l.o.FS.(*disk.MemFS).CrashClone(nil)
-				cut := disk.NewFaultFS(base)
+				cut := disktest.NewFaultFS(base)
 				o := l.o
 				o.FS = cut
 				s, err := OpenStore(o)
@@ -69,7 +69,7 @@ func TestRecoveryOrderCrash(t *testing.T) {
 				if err = s.OrderRecovery(order); err == nil {
 					_, err = s.FinishRecovery(r, configured)
 				}
-				if err != nil && !errors.Is(err, disk.ErrPowerCut) {
+				if err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 					t.Fatal(err)
 				}
 				done = err == nil

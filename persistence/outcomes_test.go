@@ -50,7 +50,7 @@ func TestOutcomes(t *testing.T) {
 func startTwice(t *testing.T, o StoreOptions, pattern, damage string) string {
 	intact := o.FS.(*disk.MemFS)
 	m := intact.CrashClone(nil)
-	faulty := disk.NewFaultFS(m)
+	faulty := disktest.NewFaultFS(m)
 	originals := map[string][]byte{}
 	for line := range strings.Lines(m.Tree()) {
 		name := strings.Fields(line)[0]
@@ -64,9 +64,9 @@ func startTwice(t *testing.T, o StoreOptions, pattern, damage string) string {
 		case "flipped":
 			disktest.Flip(t, m, name, int64(len(originals[name])/2), 1)
 		case "unreadable":
-			faulty.Inject(disk.Fault{Op: disk.OpRead, Pattern: path.Base(name), Err: disktest.ErrIO})
+			faulty.Inject(disktest.Fault{Op: disktest.OpRead, Pattern: path.Base(name), Err: disktest.ErrIO})
 		case "denied":
-			faulty.Inject(disk.Fault{Op: disk.OpOpen, Pattern: path.Base(name), Err: fs.ErrPermission})
+			faulty.Inject(disktest.Fault{Op: disktest.OpOpen, Pattern: path.Base(name), Err: fs.ErrPermission})
 		}
 	}
 	if damage == "absent" {

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
-	"pgregory.net/rapid"
 )
 
 // TestPlanPurge draws histories of snapshots, damaged ones among them, and log
@@ -94,7 +95,7 @@ func TestPurgeRun(t *testing.T) {
 		_, err := m.Create(path.Join(purgeSnapshots, snapshotAt(temp)) + ".tmp")
 		disktest.Must(t, err)
 	}
-	f := disk.NewFaultFS(m)
+	f := disktest.NewFaultFS(m)
 	p := &Purger{FS: f, SnapshotDir: purgeSnapshots, LogDir: purgeLogs, DatabaseID: disktest.DatabaseID, Retain: 3}
 	plan, err := p.Run()
 	disktest.Must(t, err)
@@ -124,7 +125,7 @@ func TestPurgeRun(t *testing.T) {
 		t.Errorf("trace %s\nwant %s", trace, wantTrace)
 	}
 	// A second run has nothing to do, and reads only what is not known to be valid.
-	f.Inject(disk.Fault{Op: disk.OpOpen, Pattern: snapshotAt(50), Err: disktest.ErrIO})
+	f.Inject(disktest.Fault{Op: disktest.OpOpen, Pattern: snapshotAt(50), Err: disktest.ErrIO})
 	plan, err = p.Run()
 	disktest.Must(t, err)
 	if plan.Kept != 3 || len(plan.Snapshots)+len(plan.Segments)+len(plan.Temps) > 0 {

@@ -5,8 +5,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"pgregory.net/rapid"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // TestRecoverAfterPowerCuts lets lives be cut off at any change of the disk, one after the other on the same disk,
@@ -22,10 +24,10 @@ func TestRecoverAfterPowerCuts(t *testing.T) {
 		l.o.Compress = rapid.Bool().Draw(t, "compress")
 		rng := rand.New(rand.NewPCG(seed, 4))
 		for range rapid.IntRange(1, 8).Draw(t, "lives") {
-			f := disk.NewFaultFS(fsys)
+			f := disktest.NewFaultFS(fsys)
 			f.CutPower(rapid.IntRange(0, 120).Draw(t, "changes"))
 			l.o.FS = f
-			if err := l.oneLife(t, 60); err != nil && !errors.Is(err, disk.ErrPowerCut) {
+			if err := l.oneLife(t, 60); err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 				t.Fatal(err)
 			}
 			if rng.IntN(4) == 0 {

@@ -90,7 +90,7 @@ func TestInterruptedRepairNeverVotes(t *testing.T) {
 			}
 			for changes, done := 0, false; !done; changes++ {
 				m := intact.CrashClone(nil)
-				faulty := disk.NewFaultFS(m)
+				faulty := disktest.NewFaultFS(m)
 				s, _, cause := loadMember(t, faulty)
 				faulty.CutPower(changes)
 				if done = s.Repair(cause, 0xabc0) == nil; done {
@@ -113,8 +113,8 @@ func TestInterruptedRepairNeverVotes(t *testing.T) {
 func TestTransientReadErrorChangesNothing(t *testing.T) {
 	for _, pattern := range []string{"log.*", "snapshot.*", IdentityFile, AcceptedEpochFile, smallfile.LogEnd} {
 		m, directory := stoppedMember(t)
-		faulty := disk.NewFaultFS(m)
-		faulty.Inject(disk.Fault{Op: disk.OpRead, Pattern: pattern, Err: syscall.EIO})
+		faulty := disktest.NewFaultFS(m)
+		faulty.Inject(disktest.Fault{Op: disktest.OpRead, Pattern: pattern, Err: syscall.EIO})
 		s, _, err := loadMember(t, faulty)
 		if !errors.Is(err, ErrRepairable) {
 			t.Fatalf("%s: %v", pattern, err)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -50,7 +51,7 @@ func reopen(t *testing.T, fsys disk.FS) (*Store, *Recovered) {
 func TestReplacementSurvivesPowerCuts(t *testing.T) {
 	for cut := 0; ; cut++ {
 		fsys := disk.NewMemFS()
-		fault := disk.NewFaultFS(fsys)
+		fault := disktest.NewFaultFS(fsys)
 		s, r := historyStore(t, fault, 3)
 		before := r.Tree.Digest()
 		from := backupTree(t, 2, 2)

@@ -86,7 +86,7 @@ func TestDiscardSurvivesPowerCuts(t *testing.T) {
 	for cut, done := 0, false; !done; cut++ {
 		fsys := disk.NewMemFS()
 		runStandalone(t, fsys, nil)
-		fault := disk.NewFaultFS(fsys)
+		fault := disktest.NewFaultFS(fsys)
 		u := OpenUnused(fault, "data", "")
 		fault.CutPower(cut)
 		done = u.Discard() == nil

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
@@ -315,12 +316,12 @@ func TestInterruptedJoinIsRepeated(t *testing.T) {
 	first.mustFound()
 	kept := disk.NewMemFS()
 	for point, done := 0, false; !done; point++ {
-		cut := disk.NewFaultFS(kept)
+		cut := disktest.NewFaultFS(kept)
 		cut.CutPower(point)
 		o := next.options(first.joinAddress())
 		o.FS = cut
 		_, err := server.Join(servertest.Context(t), o)
-		if done = err == nil; !done && !errors.Is(err, disk.ErrPowerCut) {
+		if done = err == nil; !done && !errors.Is(err, disktest.ErrPowerCut) {
 			t.Fatal(err)
 		}
 		kept = kept.CrashClone(nil)

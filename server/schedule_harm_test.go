@@ -28,7 +28,7 @@ func newOnSmallDisk(t *testing.T, capacity int64) (*scheduled, *disk.MemFS) {
 	t.Helper()
 	memory := disk.NewMemFS()
 	memory.Capacity = capacity
-	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disk.NewFaultFS(memory)}
+	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disktest.NewFaultFS(memory)}
 	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock }})
 	s.client, s.env = e.Connect(), e.Members[0].Server().Env()
 	return s, memory
@@ -451,7 +451,7 @@ func TestScheduleAfterAWrongClock(t *testing.T) {
 	}
 	s.checkAfter(year)
 	s.write()
-	s.disk.Inject(disk.Fault{Op: disk.OpWrite, Pattern: "scheduled-*", Err: disk.ErrFull}) // the retry must not be a year away either
+	s.disk.Inject(disktest.Fault{Op: disktest.OpWrite, Pattern: "scheduled-*", Err: disk.ErrFull}) // the retry must not be a year away either
 	s.clock.pass(time.Hour)
 	s.Check(t.Context())
 	s.disk.Clear()

@@ -41,7 +41,7 @@ type scheduled struct {
 	clock  *wallClock
 	client *client.Client
 	env    *words.Environment
-	disk   *disk.FaultFS
+	disk   *disktest.FaultFS
 	n      int
 }
 
@@ -49,7 +49,7 @@ const backupDir = "/backups"
 
 func newScheduled(t *testing.T, every config.Schedule, keep config.Retention) *scheduled {
 	t.Helper()
-	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disk.NewFaultFS(disk.NewMemFS())}
+	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disktest.NewFaultFS(disk.NewMemFS())}
 	e := servertest.Start(t, servertest.Options{
 		Panics: true, Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock },
 	})
@@ -159,7 +159,7 @@ func TestRepairLeadsToBackup(t *testing.T) {
 func TestFailedBackupIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	s := newScheduled(t, config.Schedule{At: 3 * time.Hour}, config.Retention{Age: time.Hour})
-	s.disk.Inject(disk.Fault{Op: disk.OpWrite, Pattern: "scheduled-*", Err: disk.ErrFull})
+	s.disk.Inject(disktest.Fault{Op: disktest.OpWrite, Pattern: "scheduled-*", Err: disk.ErrFull})
 	s.Check(t.Context())
 	s.Check(t.Context()) // too soon for a retry
 	if _, ok := s.Last(); ok || s.Failures() != 1 || len(s.files()) != 0 {
@@ -173,7 +173,7 @@ func TestFailedBackupIsTriedAgain(t *testing.T) {
 		t.Errorf("with room again: %d failures", s.Failures())
 	}
 	s.clock.pass(25 * time.Hour)
-	s.disk.Inject(disk.Fault{Op: disk.OpSync, Pattern: "scheduled-*", Err: disk.ErrFull})
+	s.disk.Inject(disktest.Fault{Op: disktest.OpSync, Pattern: "scheduled-*", Err: disk.ErrFull})
 	s.Check(t.Context())
 	if files := s.files(); len(files) != 1 || s.Failures() != 2 || strings.HasSuffix(files[0].Path, disk.TempSuffix) {
 		t.Errorf("the last good one is gone: %v", files)

@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -177,9 +178,9 @@ func (w *World) hideFromAll() bool {
 }
 
 // hideFiles makes the files unreadable that hideFromAll has chosen.
-func (w *World) hideFiles(fs *disk.FaultFS) {
+func (w *World) hideFiles(fs *disktest.FaultFS) {
 	if w.unreadable != "" {
-		fs.Inject(disk.Fault{Op: disk.OpRead, Pattern: w.unreadable, Err: syscall.EIO})
+		fs.Inject(disktest.Fault{Op: disktest.OpRead, Pattern: w.unreadable, Err: syscall.EIO})
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // fault is one kind of thing that is done to an ensemble. do tells whether there was something to do it to.
@@ -244,11 +244,11 @@ func (w *World) failDisk() bool {
 	if s == nil {
 		return false
 	}
-	ops := []disk.Op{disk.OpSync, disk.OpWrite, disk.OpRename, disk.OpCreate, disk.OpSyncDir,
-		disk.OpTruncate, disk.OpPreallocate}
+	ops := []disktest.Op{disktest.OpSync, disktest.OpWrite, disktest.OpRename, disktest.OpCreate, disktest.OpSyncDir,
+		disktest.OpTruncate, disktest.OpPreallocate}
 	op := ops[w.rand.IntN(len(ops))]
 	w.trace.say(s.name, "an upcoming %s will fail", op)
-	s.life.fs.Inject(disk.Fault{Op: op, Nth: 1 + w.rand.IntN(20), Err: errDisk})
+	s.life.fs.Inject(disktest.Fault{Op: op, Nth: 1 + w.rand.IntN(20), Err: errDisk})
 	s.life.excused = true
 	w.mayRefuse(messages.ErrNotReadOnly) // a log that has failed is treated like one without space
 	return true

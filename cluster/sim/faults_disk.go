@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // diskFaults are used only by fault profiles. Adding them to allFaults would change the faults that every seed draws.
@@ -50,9 +51,9 @@ func (w *World) loseSync() bool {
 	if s == nil {
 		return false
 	}
-	op := pick(w.rand, disk.OpSync, disk.OpSync, disk.OpSyncDir)
+	op := pick(w.rand, disktest.OpSync, disktest.OpSync, disktest.OpSyncDir)
 	w.trace.say(s.name, "an upcoming %s will fail and lose its data", op)
-	s.life.fs.Inject(disk.Fault{Op: op, Nth: 1 + w.rand.IntN(10), Err: errDisk, Lose: true})
+	s.life.fs.Inject(disktest.Fault{Op: op, Nth: 1 + w.rand.IntN(10), Err: errDisk, Lose: true})
 	w.mayRefuse(messages.ErrNotReadOnly)
 	s.life.excused = true
 	return true

@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -73,7 +74,7 @@ type server struct {
 type life struct {
 	detection
 	process    *process
-	fs         *disk.FaultFS
+	fs         *disktest.FaultFS
 	device     device
 	unwind     []func() // end the coroutines of its actors
 	rt         *engine.Runtime
@@ -155,7 +156,7 @@ func (s *server) start() {
 		}
 		s.id, s.configured = s.volume.id, s.volume.members
 	}
-	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}, newest: map[string]*actor.PID{}}
+	l := &life{process: p, fs: disktest.NewFaultFS(s.disk), board: &cluster.StatusBoard{}, newest: map[string]*actor.PID{}}
 	s.life, l.device = l, device{s: s, process: p}
 	s.w.hideFiles(l.fs)
 	if err := s.assemble(l); errors.Is(err, disk.ErrFull) && !s.mayExit {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // reap ends the processes that must end, and reports whether that was to be expected.
@@ -32,7 +32,7 @@ func (w *World) reap() {
 			w.later(time.Second, s.start)
 			continue
 		}
-		if !l.excused && !errors.Is(l.fatal, disk.ErrPowerCut) {
+		if !l.excused && !errors.Is(l.fatal, disktest.ErrPowerCut) {
 			w.fail("process", "%s would have exited: %v", s.name, l.fatal)
 			return
 		}

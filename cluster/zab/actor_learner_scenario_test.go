@@ -41,12 +41,14 @@ func TestLearnerActorScenarios(t *testing.T) {
 			if s.flag("full") {
 				err = disk.ErrFull
 			}
-			r.faults.Inject(disk.Fault{Op: disk.OpWrite, Pattern: s.text("file"), Err: err})
+			r.faults.Inject(disktest.Fault{Op: disktest.OpWrite, Pattern: s.text("file"), Err: err})
 		},
 		// fail-directory-sync: every later fsync of a directory fails.
-		"fail-directory-sync": func(r *diskScene, _ *step) { r.faults.Inject(disk.Fault{Op: disk.OpSyncDir, Err: disktest.ErrIO}) },
-		"disk":                func(r *diskScene, s *step) { s.printf("%s", r.durable(s)) },
-		"power-failures":      (*diskScene).powerFailures,
+		"fail-directory-sync": func(r *diskScene, _ *step) {
+			r.faults.Inject(disktest.Fault{Op: disktest.OpSyncDir, Err: disktest.ErrIO})
+		},
+		"disk":           func(r *diskScene, s *step) { s.printf("%s", r.durable(s)) },
+		"power-failures": (*diskScene).powerFailures,
 		// wait ms=N: time passes, and then the learner checks its timeouts.
 		"wait": func(r *diskScene, s *step) {
 			clock.Advance(time.Duration(s.number("ms", 0))*time.Millisecond, func() {})
@@ -136,7 +138,7 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 // diskScene is the state of one scenario file.
 type diskScene struct {
 	memory  *disk.MemFS
-	faults  *disk.FaultFS
+	faults  *disktest.FaultFS
 	learner *learnerActor
 }
 
@@ -163,7 +165,7 @@ func openStore(s *step, fs disk.FS) (*persistence.Store, *persistence.Recovered)
 //	  [follower-commit]
 func (r *diskScene) start(s *step, env Environment) {
 	r.memory = disk.NewMemFS()
-	r.faults = disk.NewFaultFS(r.memory)
+	r.faults = disktest.NewFaultFS(r.memory)
 	store, state := openStore(s, r.faults)
 	s.must(state.ApplyHistory(transactions(s, "log", s.flag("nodes"))))
 	last := state.Tree.LastZxid()

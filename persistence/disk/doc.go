@@ -1,9 +1,8 @@
 // Package disk is the file system abstraction for all data that must survive a power failure. The errors that it returns indicate
 // whether names and contents are durable.
 //
-// FS has three implementations. OSFS is the real file system. MemFS is an in-memory file system that tracks what would survive a power
-// failure (CrashClone). FaultFS wraps either one to fail selected operations, trace them, or simulate a power failure after a number of
-// changes. The ensemble simulation uses MemFS and FaultFS, so they are not test-only code.
+// FS has two implementations. OSFS is the real file system. MemFS is an in-memory file system that tracks what would survive a power
+// failure (CrashClone). Embedded servers and restores use MemFS too, so it is not test-only code. Package disktest injects faults.
 //
 // Invariants:
 //

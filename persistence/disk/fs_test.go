@@ -3,13 +3,14 @@ package disk_test
 import (
 	"bytes"
 	"errors"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
 	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // TestFileSystems holds all implementations to the same contract.
@@ -22,7 +23,7 @@ func TestFileSystems(t *testing.T) {
 	}{
 		"OSFS":    {disk.OSFS{}, t.TempDir()},
 		"MemFS":   {mem, "/root"},
-		"FaultFS": {disk.NewFaultFS(disk.OSFS{}), t.TempDir()},
+		"FaultFS": {disktest.NewFaultFS(disk.OSFS{}), t.TempDir()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			checkNames(t, c.fs, c.dir)

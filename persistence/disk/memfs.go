@@ -235,8 +235,8 @@ func (m *MemFS) SyncDir(dir string) error {
 	return nil
 }
 
-// loseNames is a SyncDir that fails, see memNode.lose.
-func (m *MemFS) loseNames(dir string) {
+// LoseNames simulates a failed SyncDir: the unsynced changes of the directory stay visible, but no later SyncDir makes them durable.
+func (m *MemFS) LoseNames(dir string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if d := m.dirs[path.Clean(dir)]; d != nil {

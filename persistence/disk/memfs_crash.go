@@ -16,7 +16,7 @@ import (
 //   - each file has its synced size or its present one;
 //   - of its unsynced sectors, either all survive, or none, or a first part, or each
 //     as the random source has it; a sector at the border of a first part may itself be torn;
-//   - what a failed sync has lost (Fault.Lose) is gone.
+//   - what a failed sync has lost (LoseNames, LossyFile) is gone.
 //
 // Locks are free in the clone; the original is unchanged and shares nothing with it.
 func (m *MemFS) CrashClone(rng *rand.Rand) *MemFS {

@@ -166,8 +166,14 @@ func (f *memFile) Sync() error {
 	return nil
 }
 
-// loseUnsynced is a Sync that fails, see memNode.lose.
-func (f *memFile) loseUnsynced() {
+// LossyFile is implemented by the files of a MemFS.
+type LossyFile interface {
+	// LoseUnsynced simulates a failed Sync: the unsynced data stays readable, but no later Sync makes it durable.
+	LoseUnsynced()
+}
+
+// LoseUnsynced implements LossyFile.
+func (f *memFile) LoseUnsynced() {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	f.node.lose()

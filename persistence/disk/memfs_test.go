@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
 	"io"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // sector is what a disk writes as a whole or not at all.
@@ -168,8 +169,8 @@ func TestCapacity(t *testing.T) {
 
 func TestFaultRules(t *testing.T) {
 	m := disktest.New(t, "/d")
-	f := disk.NewFaultFS(m)
-	f.Inject(disk.Fault{Op: disk.OpWrite, Pattern: "b*", Nth: 2, Err: disktest.ErrIO, Short: 3})
+	f := disktest.NewFaultFS(m)
+	f.Inject(disktest.Fault{Op: disktest.OpWrite, Pattern: "b*", Nth: 2, Err: disktest.ErrIO, Short: 3})
 	write := func(name string) (int, error) {
 		file, err := f.OpenRW("/d/" + name)
 		if err != nil {
@@ -191,7 +192,7 @@ func TestFaultRules(t *testing.T) {
 	if got := contents(t, m, "/d/b2"); got != "123" {
 		t.Errorf("short write left %q", got)
 	}
-	f.Inject(disk.Fault{Op: disk.OpFree, Err: disktest.ErrIO})
+	f.Inject(disktest.Fault{Op: disktest.OpFree, Err: disktest.ErrIO})
 	for range 2 {
 		if _, err := f.Free("/d"); !errors.Is(err, disktest.ErrIO) {
 			t.Errorf("free: %v", err)
@@ -203,10 +204,10 @@ func TestFaultRules(t *testing.T) {
 	}
 	f.CutPower(1)
 	_, err := write("c")
-	if !errors.Is(err, disk.ErrPowerCut) {
+	if !errors.Is(err, disktest.ErrPowerCut) {
 		t.Errorf("after the cut: %v", err)
 	}
-	if _, err := f.ReadDir("/d"); !errors.Is(err, disk.ErrPowerCut) {
+	if _, err := f.ReadDir("/d"); !errors.Is(err, disktest.ErrPowerCut) {
 		t.Errorf("reading after the cut: %v", err)
 	}
 }

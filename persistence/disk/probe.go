@@ -80,9 +80,6 @@ func (m *MemFS) Probe(name string) Probe {
 	}
 }
 
-// Probe implements Prober. Injected faults do not affect a probe.
-func (f *FaultFS) Probe(name string) Probe { return NewProbe(f.inner, name) }
-
 // MountPoint reports whether a directory is known to be on another device than its parent.
 func MountPoint(fsys FS, dir string) bool {
 	if _, ok := fsys.(OSFS); !ok {

@@ -1,4 +1,4 @@
-package disk
+package disk_test
 
 import (
 	"os"
@@ -6,25 +6,28 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 func TestProbe(t *testing.T) {
-	changes := map[string]func(fsys FS, name string) error{
-		"deleted":  func(fsys FS, name string) error { return fsys.Remove(name) },
-		"moved":    func(fsys FS, name string) error { return fsys.Rename(name, name+".old") },
-		"replaced": func(fsys FS, name string) error { return WriteFileAtomic(fsys, name, []byte("new")) },
+	changes := map[string]func(fsys disk.FS, name string) error{
+		"deleted":  func(fsys disk.FS, name string) error { return fsys.Remove(name) },
+		"moved":    func(fsys disk.FS, name string) error { return fsys.Rename(name, name+".old") },
+		"replaced": func(fsys disk.FS, name string) error { return disk.WriteFileAtomic(fsys, name, []byte("new")) },
 	}
-	for kind, fsys := range map[string]FS{"os": OSFS{}, "memory": NewFaultFS(NewMemFS())} {
+	for kind, fsys := range map[string]disk.FS{"os": disk.OSFS{}, "memory": disktest.NewFaultFS(disk.NewMemFS())} {
 		for how, change := range changes {
 			t.Run(kind+"/"+how, func(t *testing.T) {
 				name := path.Join(t.TempDir(), "file")
-				if err := MkdirDurable(fsys, path.Dir(name)); err != nil {
+				if err := disk.MkdirDurable(fsys, path.Dir(name)); err != nil {
 					t.Fatal(err)
 				}
-				if err := WriteFileAtomic(fsys, name, []byte("old")); err != nil {
+				if err := disk.WriteFileAtomic(fsys, name, []byte("old")); err != nil {
 					t.Fatal(err)
 				}
-				probe := NewProbe(fsys, name)
+				probe := disk.NewProbe(fsys, name)
 				if size, present := probe(); size != 3 || !present {
 					t.Errorf("before the change: %d bytes, present %v", size, present)
 				}
@@ -46,19 +49,19 @@ func TestProbeOfADirectoryNoticesADeletedEntry(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("directories have no stamp on Windows")
 	}
-	for kind, fsys := range map[string]FS{"os": OSFS{}, "memory": NewMemFS()} {
+	for kind, fsys := range map[string]disk.FS{"os": disk.OSFS{}, "memory": disk.NewMemFS()} {
 		dir := t.TempDir()
 		name := path.Join(dir, "file")
-		if err := MkdirDurable(fsys, dir); err != nil {
+		if err := disk.MkdirDurable(fsys, dir); err != nil {
 			t.Fatal(err)
 		}
-		if err := WriteFileAtomic(fsys, name, nil); err != nil {
+		if err := disk.WriteFileAtomic(fsys, name, nil); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Chtimes(dir, time.Time{}, time.Unix(1, 0)); err != nil { // the kernel's clock may not advance during the test
 			t.Fatal(err)
 		}
-		probe := NewProbe(fsys, dir)
+		probe := disk.NewProbe(fsys, dir)
 		before, _ := probe()
 		unchanged, _ := probe()
 		if err := fsys.Remove(name); err != nil {

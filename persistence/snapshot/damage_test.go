@@ -3,13 +3,14 @@ package snapshot
 import (
 	"encoding/binary"
 	"errors"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
 	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 const snapDir = "/snapshots"
@@ -163,7 +164,7 @@ func TestSnapshotHugeClaims(t *testing.T) {
 
 // TestSnapshotTrace pins the order that makes a half-written snapshot impossible.
 func TestSnapshotTrace(t *testing.T) {
-	f := disk.NewFaultFS(disktest.New(t, snapDir))
+	f := disktest.NewFaultFS(disktest.New(t, snapDir))
 	w, err := Create(Options{
 		FS: f, Dir: snapDir, DatabaseID: disktest.DatabaseID, Zxid: 0x1f, BlockBytes: 100, SyncBytes: 200, WriteBackBytes: 100,
 	})
@@ -189,12 +190,13 @@ func TestSnapshotTrace(t *testing.T) {
 // TestSnapshotFaults fails every operation in turn: there is an error, no file of
 // the new zxid, no temporary file, and the older snapshot is untouched.
 func TestSnapshotFaults(t *testing.T) {
-	for _, op := range []disk.Op{disk.OpCreate, disk.OpWrite, disk.OpWriteBack, disk.OpSync, disk.OpRename, disk.OpClose} {
+	ops := []disktest.Op{disktest.OpCreate, disktest.OpWrite, disktest.OpWriteBack, disktest.OpSync, disktest.OpRename, disktest.OpClose}
+	for _, op := range ops {
 		for nth := 1; ; nth++ {
 			m := disktest.New(t, snapDir)
 			writeSnapshot(t, Options{FS: m, Dir: snapDir, Zxid: 5}, 3)
-			f := disk.NewFaultFS(m)
-			f.Inject(disk.Fault{Op: op, Nth: nth, Err: disktest.ErrIO, Short: 7})
+			f := disktest.NewFaultFS(m)
+			f.Inject(disktest.Fault{Op: op, Nth: nth, Err: disktest.ErrIO, Short: 7})
 			err := tryFaultySnapshot(f)
 			if f.Failed() == 0 {
 				break
@@ -232,7 +234,7 @@ func tryFaultySnapshot(fsys disk.FS) error {
 func TestSnapshotCrashes(t *testing.T) {
 	for changes := 0; ; changes++ {
 		m := disktest.New(t, snapDir)
-		f := disk.NewFaultFS(m)
+		f := disktest.NewFaultFS(m)
 		f.CutPower(changes)
 		err := tryFaultySnapshot(f)
 		for seed := range uint64(30) {

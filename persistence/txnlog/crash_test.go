@@ -7,9 +7,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
-	"pgregory.net/rapid"
 )
 
 // logModel drives a log on a crashable disk beside a plain list of what it should
@@ -18,7 +19,7 @@ import (
 type logModel struct {
 	t      *rapid.T
 	disk   *disk.MemFS
-	faults *disk.FaultFS
+	faults *disktest.FaultFS
 	log    *Log
 	bodies map[uint64]string
 	last   uint64 // zxid of the last record appended
@@ -49,7 +50,7 @@ func (m *logModel) options() Options {
 // open starts a new life on the disk as it is and checks what survived.
 func (m *logModel) open() {
 	m.life++
-	m.faults = disk.NewFaultFS(m.disk)
+	m.faults = disktest.NewFaultFS(m.disk)
 	seen, readErr := m.read()
 	l, notices, err := Open(m.options())
 	if err != nil {
@@ -131,10 +132,10 @@ func (m *logModel) failed(err error) {
 		m.open() // the power stays: the next life reads what isn't on the disk
 		return
 	}
-	if !errors.Is(err, disk.ErrPowerCut) {
+	if !errors.Is(err, disktest.ErrPowerCut) {
 		m.t.Fatalf("life %d: %v", m.life, err)
 	}
-	if again := m.log.Sync(); !errors.Is(again, disk.ErrPowerCut) && !errors.Is(again, disk.ErrFull) && again != nil {
+	if again := m.log.Sync(); !errors.Is(again, disktest.ErrPowerCut) && !errors.Is(again, disk.ErrFull) && again != nil {
 		m.t.Fatalf("life %d: after the failure: %v", m.life, again)
 	}
 	m.crash()
@@ -189,8 +190,8 @@ func (m *logModel) step() {
 	case "truncate":
 		m.truncate()
 	case "lose":
-		op := rapid.SampledFrom([]disk.Op{disk.OpSync, disk.OpSyncDir}).Draw(m.t, "op")
-		m.faults.Inject(disk.Fault{Op: op, Nth: rapid.IntRange(1, 6).Draw(m.t, "nth"), Err: disktest.ErrIO, Lose: true})
+		op := rapid.SampledFrom([]disktest.Op{disktest.OpSync, disktest.OpSyncDir}).Draw(m.t, "op")
+		m.faults.Inject(disktest.Fault{Op: op, Nth: rapid.IntRange(1, 6).Draw(m.t, "nth"), Err: disktest.ErrIO, Lose: true})
 	}
 }
 

@@ -2,32 +2,33 @@ package txnlog
 
 import (
 	"errors"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 // TestLogFailureIsFinal fails each kind of operation on the way to durability: the
 // error must surface, later calls must repeat it without touching the disk, and a
 // new start must find every record that was synced before.
 func TestLogFailureIsFinal(t *testing.T) {
-	cases := map[string]disk.Fault{
-		"fsync":            {Op: disk.OpSync, Pattern: "log.*", Nth: 2, Err: disktest.ErrIO},
-		"write":            {Op: disk.OpWrite, Pattern: "log.*", Nth: 2, Err: disktest.ErrIO},
-		"short write":      {Op: disk.OpWrite, Pattern: "log.*", Nth: 2, Err: disktest.ErrIO, Short: 30},
-		"full disk, write": {Op: disk.OpWrite, Pattern: "log.*", Nth: 2, Err: disk.ErrFull, Short: 100},
-		"header write":     {Op: disk.OpWrite, Pattern: "next.tmp", Nth: 2, Err: disktest.ErrIO},
-		"header fsync":     {Op: disk.OpSync, Pattern: "next.tmp", Nth: 2, Err: disktest.ErrIO},
-		"rename":           {Op: disk.OpRename, Nth: 2, Err: disktest.ErrIO},
-		"folder fsync":     {Op: disk.OpSyncDir, Nth: 3, Err: disktest.ErrIO},
-		"truncate":         {Op: disk.OpTruncate, Nth: 1, Err: disktest.ErrIO},
+	cases := map[string]disktest.Fault{
+		"fsync":            {Op: disktest.OpSync, Pattern: "log.*", Nth: 2, Err: disktest.ErrIO},
+		"write":            {Op: disktest.OpWrite, Pattern: "log.*", Nth: 2, Err: disktest.ErrIO},
+		"short write":      {Op: disktest.OpWrite, Pattern: "log.*", Nth: 2, Err: disktest.ErrIO, Short: 30},
+		"full disk, write": {Op: disktest.OpWrite, Pattern: "log.*", Nth: 2, Err: disk.ErrFull, Short: 100},
+		"header write":     {Op: disktest.OpWrite, Pattern: "next.tmp", Nth: 2, Err: disktest.ErrIO},
+		"header fsync":     {Op: disktest.OpSync, Pattern: "next.tmp", Nth: 2, Err: disktest.ErrIO},
+		"rename":           {Op: disktest.OpRename, Nth: 2, Err: disktest.ErrIO},
+		"folder fsync":     {Op: disktest.OpSyncDir, Nth: 3, Err: disktest.ErrIO},
+		"truncate":         {Op: disktest.OpTruncate, Nth: 1, Err: disktest.ErrIO},
 	}
 	for name, fault := range cases {
 		t.Run(name, func(t *testing.T) {
 			m := disktest.New(t, logDir)
-			f := disk.NewFaultFS(m)
+			f := disktest.NewFaultFS(m)
 			f.Inject(fault)
 			l := mustOpenLog(t, testLogOptions(f, logDir))
 			var synced uint64
@@ -69,7 +70,7 @@ func TestLogFailureIsFinal(t *testing.T) {
 // about crashes rests.
 func TestLogTrace(t *testing.T) {
 	m := disktest.New(t, logDir)
-	f := disk.NewFaultFS(m)
+	f := disktest.NewFaultFS(m)
 	o := testLogOptions(f, logDir)
 	l := mustOpenLog(t, o)
 	expect := func(step string, want ...string) {
@@ -210,15 +211,15 @@ func TestHugeRecord(t *testing.T) {
 // TestLostPagesAreWrittenAgain lets an fsync fail and lose what it was to write. The next start reads it all the same, and what
 // is built on it must not fall with the next power cut.
 func TestLostPagesAreWrittenAgain(t *testing.T) {
-	for _, op := range []disk.Op{disk.OpSync, disk.OpSyncDir} {
+	for _, op := range []disktest.Op{disktest.OpSync, disktest.OpSyncDir} {
 		m := disktest.New(t, logDir)
-		f := disk.NewFaultFS(m)
+		f := disktest.NewFaultFS(m)
 		l := mustOpenLog(t, testLogOptions(f, logDir))
-		if op == disk.OpSync {
+		if op == disktest.OpSync {
 			mustAppend(t, l, 1, 3)
 			disktest.Must(t, l.Sync())
 		}
-		f.Inject(disk.Fault{Op: op, Nth: 1, Err: disktest.ErrIO, Lose: true})
+		f.Inject(disktest.Fault{Op: op, Nth: 1, Err: disktest.ErrIO, Lose: true})
 		err := l.Append(l.LastZxid()+1, body(l.LastZxid()+1))
 		if err == nil {
 			err = l.Sync()
@@ -228,7 +229,7 @@ func TestLostPagesAreWrittenAgain(t *testing.T) {
 		}
 		l = mustOpenLog(t, testLogOptions(m, logDir))
 		next := l.LastZxid() + 1
-		if want := map[disk.Op]uint64{disk.OpSync: 5, disk.OpSyncDir: 1}[op]; next != want {
+		if want := map[disktest.Op]uint64{disktest.OpSync: 5, disktest.OpSyncDir: 1}[op]; next != want {
 			t.Fatalf("%s has failed: the next start goes on with %d, want %d", op, next, want)
 		}
 		mustAppend(t, l, next, 9)

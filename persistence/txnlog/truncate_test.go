@@ -38,7 +38,7 @@ func TestTruncateCrashes(t *testing.T) {
 	for seed := range uint64(20) {
 		for changes := 0; ; changes++ {
 			m := threeSegments(t)
-			f := disk.NewFaultFS(m)
+			f := disktest.NewFaultFS(m)
 			l := mustOpenLog(t, testLogOptions(f, logDir))
 			f.CutPower(changes)
 			_, err := l.TruncateAfter(7)
@@ -167,7 +167,7 @@ func TestEmptySegmentAfterCrash(t *testing.T) {
 
 func TestNoSync(t *testing.T) {
 	m := disktest.New(t, logDir)
-	f := disk.NewFaultFS(m)
+	f := disktest.NewFaultFS(m)
 	o := testLogOptions(f, logDir)
 	o.NoSync = true
 	l := mustOpenLog(t, o)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
@@ -30,7 +29,7 @@ func TestWhatBatchesWrite(t *testing.T) {
 		"not synced": {large, 21, true, []string{"writeback [64,1126464)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := disk.NewFaultFS(disktest.New(t, logDir))
+			f := disktest.NewFaultFS(disktest.New(t, logDir))
 			o := testLogOptions(f, logDir)
 			o.SegmentBytes, o.ZeroAheadBytes, o.NoSync = 16<<20, zeros, c.noSync
 			l := mustOpenLog(t, o)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper/fixturetest"
 )
@@ -61,7 +62,8 @@ func write(t *testing.T, fsys disk.FS, name string) {
 }
 
 func TestTheOldSnapshotGoesWhenTheNewOneIsThere(t *testing.T) {
-	fsys, tr := disk.NewFaultFS(disk.NewMemFS()), sampleTree(t)
+	fsys := disktest.NewFaultFS(disk.NewMemFS())
+	tr := sampleTree(t)
 	export := func() error {
 		_, _, err := WriteFolder(fsys, "/zk", tr, WriteOptions{})
 		return err
@@ -80,7 +82,7 @@ func TestTheOldSnapshotGoesWhenTheNewOneIsThere(t *testing.T) {
 	if err := tr.Apply(&messages.TxnHeader{Zxid: tr.LastZxid() + 1}, &messages.MultiTxn{}, &tree.Result{}); err != nil {
 		t.Fatal(err)
 	}
-	fsys.Inject(disk.Fault{Op: disk.OpSync, Pattern: "snapshot.*", Err: disk.ErrFull})
+	fsys.Inject(disktest.Fault{Op: disktest.OpSync, Pattern: "snapshot.*", Err: disk.ErrFull})
 	if err := export(); !errors.Is(err, disk.ErrFull) {
 		t.Errorf("with a full disk: %v", err)
 	}

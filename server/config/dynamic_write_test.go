@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 const firstStatic = `# written by a person
@@ -174,14 +175,14 @@ func TestActivateCrash(t *testing.T) {
 					rng = rand.New(rand.NewPCG(seed, uint64(points)))
 				}
 				base := fsys.CrashClone(nil)
-				cut := disk.NewFaultFS(base)
+				cut := disktest.NewFaultFS(base)
 				files := filesOn(t, startFrom(t, base), cut)
 				if err := files.Propose(next); err != nil {
 					t.Fatal(err)
 				}
 				cut.CutPower(points)
 				err := files.Activate(next)
-				if err != nil && !errors.Is(err, disk.ErrPowerCut) {
+				if err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 					t.Fatal(err)
 				}
 				if err == nil {
@@ -254,7 +255,7 @@ func TestProposalCrash(t *testing.T) {
 	}
 	for points, done := 0, false; !done; points++ {
 		base := fsys.CrashClone(nil)
-		cut := disk.NewFaultFS(base)
+		cut := disktest.NewFaultFS(base)
 		cut.CutPower(points)
 		err := filesOn(t, startFrom(t, base), cut).Propose(second)
 		done = err == nil
@@ -280,12 +281,12 @@ func TestProposalCrash(t *testing.T) {
 // TestActivateFaults: an error names the file, and leaves a configuration that a start can use.
 func TestActivateFaults(t *testing.T) {
 	next := membershipOf(t, "server.1=127.0.0.1:23211:23221;127.0.0.1:2181\nserver.2=127.0.0.1:23212:23222", 6)
-	for _, op := range []disk.Op{disk.OpCreate, disk.OpWrite, disk.OpSync, disk.OpRename,
-		disk.OpSyncDir} {
+	for _, op := range []disktest.Op{disktest.OpCreate, disktest.OpWrite, disktest.OpSync, disktest.OpRename,
+		disktest.OpSyncDir} {
 		for _, pattern := range []string{"zoo.cfg.dynamic.6*", "zoo.cfg.bak*", "zoo.cfg.tmp", "etc"} {
 			fsys := writtenDisk(t, map[string]string{"/etc/zoo.cfg": firstStatic, "/data/myid": "1\n"})
-			faulty := disk.NewFaultFS(fsys)
-			faulty.Inject(disk.Fault{Op: op, Pattern: pattern, Err: disk.ErrFull})
+			faulty := disktest.NewFaultFS(fsys)
+			faulty.Inject(disktest.Fault{Op: op, Pattern: pattern, Err: disk.ErrFull})
 			err := filesOn(t, startFrom(t, fsys), faulty).Activate(next)
 			if (err != nil) != (faulty.Failed() > 0) {
 				t.Fatalf("%s of %s: %d failures, error %v", op, pattern, faulty.Failed(), err)

@@ -148,7 +148,7 @@ func TestCrashWhileTheCopyIsExtended(t *testing.T) {
 		for range 5 {
 			p.write(1)
 		}
-		faulty := disk.NewFaultFS(p.fs)
+		faulty := disktest.NewFaultFS(p.fs)
 		faulty.CutPower(1 + int(seed/2%4))
 		if p.copyOn(faulty, 0) == nil && seed == 0 {
 			t.Fatal("the copy was not interrupted")
@@ -182,7 +182,7 @@ func TestUpdateSyncsOnce(t *testing.T) {
 			p.write(1)
 			disktest.Must(t, p.states[0].Log.Mark())
 		}
-		traced := disk.NewFaultFS(p.fs)
+		traced := disktest.NewFaultFS(p.fs)
 		disktest.Must(t, p.copyOn(traced, 0))
 		if trace := strings.Join(traced.TakeTrace(), "\n"); strings.Count(trace, "sync") != 1 {
 			t.Errorf("want one fsync for %d writes:\n%s", writes, trace)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
@@ -23,7 +24,7 @@ type outage struct {
 	*servertest.Ensemble
 	t      *testing.T
 	ctx    context.Context
-	cuts   map[*servertest.Member]*disk.FaultFS
+	cuts   map[*servertest.Member]*disktest.FaultFS
 	joined bool // the fourth server is a member
 
 	stopped func() // ends the wait for the failure of a disk
@@ -99,11 +100,11 @@ func TestPowerCutsWhileMembersChange(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*servertest.Timeout) // some thirty servers are started anew
 	defer cancel()
-	o := &outage{t: t, ctx: ctx, cuts: map[*servertest.Member]*disk.FaultFS{}}
+	o := &outage{t: t, ctx: ctx, cuts: map[*servertest.Member]*disktest.FaultFS{}}
 	o.Ensemble = servertest.Start(t, servertest.Options{
 		Voters: 3, Spares: 1, Keys: servertest.Keys(changeable...),
 		Change: func(m *servertest.Member, s *server.Options) {
-			o.cuts[m] = disk.NewFaultFS(m.FS)
+			o.cuts[m] = disktest.NewFaultFS(m.FS)
 			s.FS = o.cuts[m]
 		},
 	})

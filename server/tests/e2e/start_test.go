@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -70,8 +71,8 @@ func TestFolderThatCantBe(t *testing.T) {
 		refuses(t, disk.OSFS{}, "dataDir="+filepath.Join(locked, "data"),
 			locked, "permission denied")
 	}
-	fsys := disk.NewFaultFS(disk.NewMemFS())
-	fsys.Inject(disk.Fault{Op: disk.OpMkdir, Err: os.ErrPermission})
+	fsys := disktest.NewFaultFS(disk.NewMemFS())
+	fsys.Inject(disktest.Fault{Op: disktest.OpMkdir, Err: os.ErrPermission})
 	refuses(t, fsys, "dataDir=data", "data", "permission denied")
 }
 

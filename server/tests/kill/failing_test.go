@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -29,18 +30,18 @@ func TestFailingLog(t *testing.T) {
 	smallSegments := settings{"preAllocSize": "4", "txnLogSizeLimitInKb": "64"}
 	cases := []struct {
 		name  string
-		fault disk.Fault
+		fault disktest.Fault
 		more  settings
 	}{
-		{"fsync of a batch", disk.Fault{Op: disk.OpSync, Pattern: "log.*"}, nil},
-		{"third fsync of a batch", disk.Fault{Op: disk.OpSync, Pattern: "log.*", Nth: 3}, nil},
-		{"write of a batch", disk.Fault{Op: disk.OpWrite, Pattern: "log.*"}, nil},
-		{"half a write", disk.Fault{Op: disk.OpWrite, Pattern: "log.*", Nth: 2, Short: 20}, nil},
-		{"end of a segment", disk.Fault{Op: disk.OpTruncate, Pattern: "log.*"}, smallSegments},
-		{"header of a segment", disk.Fault{Op: disk.OpWrite, Pattern: "next.tmp"}, smallSegments},
-		{"fsync of a header", disk.Fault{Op: disk.OpSync, Pattern: "next.tmp"}, smallSegments},
-		{"name of a segment", disk.Fault{Op: disk.OpRename, Pattern: "log.*"}, smallSegments},
-		{"fsync of the folder", disk.Fault{Op: disk.OpSyncDir, Pattern: "log"}, smallSegments},
+		{"fsync of a batch", disktest.Fault{Op: disktest.OpSync, Pattern: "log.*"}, nil},
+		{"third fsync of a batch", disktest.Fault{Op: disktest.OpSync, Pattern: "log.*", Nth: 3}, nil},
+		{"write of a batch", disktest.Fault{Op: disktest.OpWrite, Pattern: "log.*"}, nil},
+		{"half a write", disktest.Fault{Op: disktest.OpWrite, Pattern: "log.*", Nth: 2, Short: 20}, nil},
+		{"end of a segment", disktest.Fault{Op: disktest.OpTruncate, Pattern: "log.*"}, smallSegments},
+		{"header of a segment", disktest.Fault{Op: disktest.OpWrite, Pattern: "next.tmp"}, smallSegments},
+		{"fsync of a header", disktest.Fault{Op: disktest.OpSync, Pattern: "next.tmp"}, smallSegments},
+		{"name of a segment", disktest.Fault{Op: disktest.OpRename, Pattern: "log.*"}, smallSegments},
+		{"fsync of the folder", disktest.Fault{Op: disktest.OpSyncDir, Pattern: "log"}, smallSegments},
 	}
 	for _, test := range cases {
 		t.Run(test.name, func(t *testing.T) {
@@ -50,7 +51,7 @@ func TestFailingLog(t *testing.T) {
 	}
 }
 
-func testFailingLog(t *testing.T, fault disk.Fault, more settings) {
+func testFailingLog(t *testing.T, fault disktest.Fault, more settings) {
 	ctx := servertest.Context(t)
 	c := newCampaign(newServer(t, nil), 5)
 	c.start(more)
@@ -91,13 +92,13 @@ func (w *writer) mustNotWrite(ctx context.Context, t *testing.T) {
 func TestFailingSnapshot(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
-	for _, op := range []disk.Op{disk.OpCreate, disk.OpWrite, disk.OpSync, disk.OpRename} {
+	for _, op := range []disktest.Op{disktest.OpCreate, disktest.OpWrite, disktest.OpSync, disktest.OpRename} {
 		t.Run(string(op), func(t *testing.T) {
 			ctx := servertest.Context(t)
 			fsys := disk.NewMemFS()
 			m := startMemServer(t, fsys, settings{"snapCount": "10"})
 			writer := newWriter(t, ctx, m)
-			m.fault.Inject(disk.Fault{Op: op, Pattern: "snapshot.*", Err: syscall.EIO})
+			m.fault.Inject(disktest.Fault{Op: op, Pattern: "snapshot.*", Err: syscall.EIO})
 			servertest.Eventually(t, "a snapshot is tried", func() bool {
 				writer.write(t, ctx, 20)
 				return m.fault.Failed() > 0
@@ -161,7 +162,7 @@ func (w *writer) try(ctx context.Context, bytes int) (code messages.ErrCode, ans
 // list returns the children of the root.
 func (w *writer) list(ctx context.Context) ([]string, error) {
 	r, err := w.Do(ctx, modeltest.Read(messages.OpGetChildren2, messages.RootPath))
-	return jute.DecodeChildrenReply(&r.Body, messages.OpGetChildren2).Children, err
+	return jute.DecodeChildrenReply(r.Decoder(), messages.OpGetChildren2).Children, err
 }
 
 // write creates nodes that must be created.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/tests/modeltest"
 )
@@ -29,8 +30,8 @@ type testServer struct {
 	recorder *modeltest.Recorder
 	starts   []time.Time // a moment before each start
 
-	disk  *disk.MemFS   // nil for a process
-	fault *disk.FaultFS // wraps disk for the current start
+	disk  *disk.MemFS       // nil for a process
+	fault *disktest.FaultFS // wraps disk for the current start
 }
 
 // newServer configures a server, which is a process unless program is nil.
@@ -65,7 +66,7 @@ func (s *testServer) configure(more settings) *testServer {
 	s.readLog()
 	s.starts = append(s.starts, time.Now())
 	if s.disk != nil {
-		s.fault = disk.NewFaultFS(s.disk)
+		s.fault = disktest.NewFaultFS(s.disk)
 		s.FS = s.fault
 	}
 	s.Configure()
@@ -125,7 +126,7 @@ func (s *testServer) startCut(changes int, more settings) (served bool) {
 	s.t.Helper()
 	s.configure(more).fault.CutPower(changes)
 	err := s.TryStart()
-	if err != nil && !errors.Is(err, disk.ErrPowerCut) {
+	if err != nil && !errors.Is(err, disktest.ErrPowerCut) {
 		s.t.Fatalf("start with the power cut after %d changes: %v", changes, err)
 	}
 	return err == nil

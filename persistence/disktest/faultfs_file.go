@@ -1,16 +1,18 @@
-package disk
+package disktest
 
 import (
 	"fmt"
 	"io"
 	"path"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
 // faultFile is an open file of a FaultFS. It keeps its own position, so that a
 // short write moves it as far as it wrote.
 type faultFile struct {
 	fs    *FaultFS
-	inner File
+	inner disk.File
 	name  string
 	pos   int64
 }
@@ -57,8 +59,8 @@ func (f *faultFile) Sync() error {
 	if hit == nil {
 		return f.inner.Sync()
 	}
-	if inner, ok := f.inner.(*memFile); ok && hit.Lose {
-		inner.loseUnsynced()
+	if inner, ok := f.inner.(disk.LossyFile); ok && hit.Lose {
+		inner.LoseUnsynced()
 	}
 	return fmt.Errorf("%s %s: %w", OpSync, f.name, hit.Err)
 }

@@ -1,4 +1,4 @@
-package disk
+package disktest
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"path"
 	"sync"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
 // Op names one kind of operation for FaultFS.
@@ -51,7 +53,7 @@ type Fault struct {
 // FaultFS wraps a file system, fails chosen operations and keeps an ordered trace
 // of those that change something. It is safe for several goroutines.
 type FaultFS struct {
-	inner  FS
+	inner  disk.FS
 	mu     sync.Mutex
 	faults []*Fault
 	trace  []string
@@ -64,10 +66,10 @@ type FaultFS struct {
 // ErrPowerCut is what every operation returns after CutPower has struck.
 var ErrPowerCut = errors.New("simulated power failure")
 
-var _ FS = (*FaultFS)(nil)
+var _ disk.FS = (*FaultFS)(nil)
 
 // NewFaultFS wraps a file system; without rules it only traces.
-func NewFaultFS(inner FS) *FaultFS {
+func NewFaultFS(inner disk.FS) *FaultFS {
 	return &FaultFS{inner: inner, open: map[*faultFile]bool{}}
 }
 
@@ -156,32 +158,32 @@ func (f *FaultFS) err(op Op, name, detail string) error {
 	return nil
 }
 
-// Create implements FS.
-func (f *FaultFS) Create(name string) (File, error) {
+// Create implements disk.FS.
+func (f *FaultFS) Create(name string) (disk.File, error) {
 	if err := f.err(OpCreate, name, path.Base(name)); err != nil {
 		return nil, err
 	}
 	return f.wrap(name)(f.inner.Create(name))
 }
 
-// Open implements FS.
-func (f *FaultFS) Open(name string) (File, error) {
+// Open implements disk.FS.
+func (f *FaultFS) Open(name string) (disk.File, error) {
 	if err := f.err(OpOpen, name, ""); err != nil {
 		return nil, err
 	}
 	return f.wrap(name)(f.inner.Open(name))
 }
 
-// OpenRW implements FS.
-func (f *FaultFS) OpenRW(name string) (File, error) {
+// OpenRW implements disk.FS.
+func (f *FaultFS) OpenRW(name string) (disk.File, error) {
 	if err := f.err(OpOpen, name, ""); err != nil {
 		return nil, err
 	}
 	return f.wrap(name)(f.inner.OpenRW(name))
 }
 
-func (f *FaultFS) wrap(name string) func(File, error) (File, error) {
-	return func(inner File, err error) (File, error) {
+func (f *FaultFS) wrap(name string) func(disk.File, error) (disk.File, error) {
+	return func(inner disk.File, err error) (disk.File, error) {
 		if err != nil {
 			return nil, err
 		}
@@ -193,7 +195,7 @@ func (f *FaultFS) wrap(name string) func(File, error) (File, error) {
 	}
 }
 
-// Rename implements FS. An open file goes by its new name from then on.
+// Rename implements disk.FS. An open file goes by its new name from then on.
 func (f *FaultFS) Rename(oldName, newName string) error {
 	if err := f.err(OpRename, newName, path.Base(oldName)+" "+path.Base(newName)); err != nil {
 		return err
@@ -211,7 +213,7 @@ func (f *FaultFS) Rename(oldName, newName string) error {
 	return nil
 }
 
-// Remove implements FS.
+// Remove implements disk.FS.
 func (f *FaultFS) Remove(name string) error {
 	if err := f.err(OpRemove, name, path.Base(name)); err != nil {
 		return err
@@ -219,7 +221,7 @@ func (f *FaultFS) Remove(name string) error {
 	return f.inner.Remove(name)
 }
 
-// ReadDir implements FS.
+// ReadDir implements disk.FS.
 func (f *FaultFS) ReadDir(dir string) ([]string, error) {
 	if err := f.err(OpReadDir, dir, ""); err != nil {
 		return nil, err
@@ -227,7 +229,7 @@ func (f *FaultFS) ReadDir(dir string) ([]string, error) {
 	return f.inner.ReadDir(dir)
 }
 
-// MkdirAll implements FS.
+// MkdirAll implements disk.FS.
 func (f *FaultFS) MkdirAll(dir string) error {
 	if err := f.err(OpMkdir, dir, path.Base(dir)); err != nil {
 		return err
@@ -235,27 +237,27 @@ func (f *FaultFS) MkdirAll(dir string) error {
 	return f.inner.MkdirAll(dir)
 }
 
-// Stat implements FS.
-func (f *FaultFS) Stat(name string) (FileInfo, error) {
+// Stat implements disk.FS.
+func (f *FaultFS) Stat(name string) (disk.FileInfo, error) {
 	if err := f.err(OpStat, name, ""); err != nil {
-		return FileInfo{}, err
+		return disk.FileInfo{}, err
 	}
 	return f.inner.Stat(name)
 }
 
-// SyncDir implements FS.
+// SyncDir implements disk.FS.
 func (f *FaultFS) SyncDir(dir string) error {
 	hit := f.check(OpSyncDir, dir, path.Base(dir))
 	if hit == nil {
 		return f.inner.SyncDir(dir)
 	}
-	if inner, ok := f.inner.(*MemFS); ok && hit.Lose {
-		inner.loseNames(dir)
+	if inner, ok := f.inner.(*disk.MemFS); ok && hit.Lose {
+		inner.LoseNames(dir)
 	}
 	return fmt.Errorf("%s %s: %w", OpSyncDir, dir, hit.Err)
 }
 
-// Lock implements FS.
+// Lock implements disk.FS.
 func (f *FaultFS) Lock(name string) (io.Closer, error) {
 	if err := f.err(OpLock, name, path.Base(name)); err != nil {
 		return nil, err
@@ -263,10 +265,13 @@ func (f *FaultFS) Lock(name string) (io.Closer, error) {
 	return f.inner.Lock(name)
 }
 
-// Free implements FS.
+// Free implements disk.FS.
 func (f *FaultFS) Free(dir string) (int64, error) {
 	if err := f.err(OpFree, dir, ""); err != nil {
 		return 0, err
 	}
 	return f.inner.Free(dir)
 }
+
+// Probe implements disk.Prober. Injected faults do not affect a probe.
+func (f *FaultFS) Probe(name string) disk.Probe { return disk.NewProbe(f.inner, name) }
