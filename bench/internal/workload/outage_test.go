@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -44,14 +45,36 @@ clients: {c: {count: 1}, d: {count: 1}}
 phases:
 - {name: p, duration: %v, run: [{clients: c, repeat: 1, steps: [add-watch, set, set]}, {clients: d, rate: 1, steps: [get]}]}
 `, 10*timeout)))
+		if hasResult(report) && errors.Is(err, errMissing) && report.Results[0].Lost == 2 {
+			return nil
+		}
+		if slow := slowReply(report, err, timeout/4); slow != nil {
+			return slow
+		}
 		if !hasResult(report) {
 			return stalls.Excuse(errors.Join(errNoResult, err))
 		}
-		if r := report.Results[0]; !errors.Is(err, errMissing) || r.Lost != 2 {
-			return stalls.Excuse(fmt.Errorf("got %q:\n%s", r.Failures, r.Notes()))
-		}
-		return nil
+		return stalls.Excuse(fmt.Errorf("got %q:\n%s", report.Results[0].Failures, report.Results[0].Notes()))
 	})
+}
+
+// slowReply returns an error that wraps servertest.ErrTooSlow if a reply has timed out or has taken longer than limit. It is for runs
+// whose proxy delays no reply. A servertest.StallMeter misses such a delay if only the thread of the server or the proxy had no CPU.
+func slowReply(report *Report, err error, limit time.Duration) error {
+	notes := fmt.Sprint(err)
+	if hasResult(report) {
+		r := report.Results[0]
+		notes += "\n" + r.Notes()
+		for _, l := range r.Latency {
+			if took := time.Duration(l.MaxUS) * time.Microsecond; took > limit {
+				return fmt.Errorf("%w: %s took %v", servertest.ErrTooSlow, l.Op, took)
+			}
+		}
+	}
+	if timedOut(err) || strings.Contains(notes, wire.ErrNoAnswer.Error()) {
+		return fmt.Errorf("%w: a reply timed out: %s", servertest.ErrTooSlow, notes)
+	}
+	return nil
 }
 
 func TestLatencyIncludesAFinalOutage(t *testing.T) {

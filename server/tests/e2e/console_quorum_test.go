@@ -19,10 +19,16 @@ func TestConsoleReportsShutdownsAndTheLostQuorum(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
-	e.AwaitLinks()
 	last, stopping := e.Leader(), e.Follower()
 	const announceTimeout = 500 * time.Millisecond // after which a member stops without having announced it
 	servertest.RetrySlower(t, announceTimeout, func(time.Duration) error {
+		// A member announces its shutdown only to those that its status shows as linked, and the status lags behind the log.
+		e.AwaitLinks()
+		servertest.Eventually(t, "the follower's status shows its election links", func() bool {
+			return slices.ContainsFunc(statusReport(t, stopping).Members, func(m status.Member) bool {
+				return int(m.ID) == stopping.ID && m.Facts != nil && len(m.Facts.Unlinked) == 0
+			})
+		})
 		began := time.Now()
 		stopping.Stop()
 		took := time.Since(began)
@@ -38,7 +44,6 @@ func TestConsoleReportsShutdownsAndTheLostQuorum(t *testing.T) {
 		}
 		stopping.Start()
 		e.AwaitServing()
-		e.AwaitLinks()
 		return fmt.Errorf("%w: the shutdown took %v, and is not among the events %v", servertest.ErrTooSlow, took, kinds)
 	})
 	for _, m := range e.Running(last) {
