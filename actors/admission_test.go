@@ -22,10 +22,10 @@ func TestSessionsAreThrottled(t *testing.T) {
 		t.Helper()
 		p.settle()
 		c.take()
-		if c.ready == c.peer.Closed() {
-			t.Fatalf("a client is served: %v, and its connection is closed: %v", c.ready, c.peer.Closed())
+		if c.Granted == c.peer.Closed() {
+			t.Fatalf("a client is served: %v, and its connection is closed: %v", c.Granted, c.peer.Closed())
 		}
-		return c.ready
+		return c.Granted
 	}
 	first := p.connect(nil)
 	if !served(p.dial(first)) || !served(p.dial(nil)) || served(p.dial(nil)) || served(p.dial(first)) {

@@ -28,7 +28,7 @@ func noWatches(seen messages.Zxid) jute.SetWatches {
 
 // restoreWatches sends the request of a client that has reconnected and watches missing nodes. It reports whether the connection is open.
 func (c *client) restoreWatches(from, to int) bool {
-	q := noWatches(max(c.last, 1))
+	q := noWatches(max(c.Zxid, 1))
 	for i := from; i < to; i++ {
 		q.Exist = append(q.Exist, longPath(i))
 	}
@@ -64,7 +64,7 @@ func TestLeakedWatchesAreRefusedAndNamed(t *testing.T) {
 					t.Fatalf("%d watches take %d bytes", n, m.Watches.Bytes.Load())
 				}
 			}
-			if h := m.Watches.Largest.Load(); h == nil || !h.Full || h.Session != leaker.session || h.Count != int64(n) {
+			if h := m.Watches.Largest.Load(); h == nil || !h.Full || h.Session != leaker.ID || h.Count != int64(n) {
 				t.Fatalf("after %d watches the reported client is %+v", n, h)
 			}
 			if f := leaker.call(messages.OpExists, getRequest(longPath(0), true)); f.err != messages.ErrNoNode {
@@ -104,7 +104,7 @@ func TestRestoredWatchesAreKeptOrTheLargestConnectionIsClosed(t *testing.T) {
 	if !small.restoreWatches(1000, 1100) || !large.peer.Closed() {
 		t.Fatal("the wrong connection was closed")
 	}
-	if e := m.Evicted.Load(); e == nil || e.Client.Session != large.session || e.Client.Count != 230 {
+	if e := m.Evicted.Load(); e == nil || e.Client.Session != large.ID || e.Client.Count != 230 {
 		t.Errorf("the reported connection is %+v", e)
 	}
 	p.connect(large).mustCreate(longPath(1099)) // the session has survived
@@ -143,12 +143,12 @@ func TestLargeRestoreOfWatchesDoesNotLowerTheZxid(t *testing.T) {
 	p, _ := newMemoryPipeline(t)
 	c := p.connect(nil)
 	c.mustCreate("/a")
-	part := noWatches(c.last)
+	part := noWatches(c.Zxid)
 	for i := range 128 {
 		part.Exist = append(part.Exist, longPath(i))
 	}
 	c.mustCreate("/b")
-	newest := c.last
+	newest := c.Zxid
 	if f := c.call(messages.OpSetWatches, part.Append(nil, messages.OpSetWatches)); f.zxid != newest {
 		t.Errorf("got %v at %v, want %v", f, f.zxid, newest)
 	}
@@ -185,8 +185,9 @@ func TestLeakedSessionsAreRefusedAndNamed(t *testing.T) {
 	for ; ; n++ {
 		c := p.dial(nil)
 		p.settle()
-		if c.take(); !c.ready {
-			if c.rejected || !c.peer.Closed() {
+		c.take()
+		if !c.Granted {
+			if c.Rejected || !c.peer.Closed() {
 				t.Fatal("a refusal must close the connection without reporting an expired session")
 			}
 			break

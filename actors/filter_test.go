@@ -100,7 +100,7 @@ func TestItemsOutsideTheFilterWaitOnlyForTheirSession(t *testing.T) {
 			t.Errorf("%v: replies %s, want %s", place, got, want)
 		}
 		other.call(messages.OpSetData, setRequest("/other", "x", -1))
-		if r := item.Request(); r.Op != messages.OpCreate || r.Session != slow.session {
+		if r := item.Request(); r.Op != messages.OpCreate || r.Session != slow.ID {
 			t.Errorf("%v: the request of a retained item was reused: %+v", place, r)
 		}
 		p.stop()

@@ -146,8 +146,8 @@ func TestSlowReadersSeeTheirRequestsInOrder(t *testing.T) {
 				}
 				want[i] = want[i][1:]
 			}
-			if len(want[i]) > 0 || len(c.waiting) > 0 {
-				t.Fatalf("seed %d: client %d waits for %d answers", seed, i, len(c.waiting))
+			if len(want[i]) > 0 || len(c.Waiting) > 0 {
+				t.Fatalf("seed %d: client %d waits for %d answers", seed, i, len(c.Waiting))
 			}
 		}
 	}

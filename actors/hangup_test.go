@@ -28,8 +28,8 @@ func TestClientThatHasHungUpIsAnswered(t *testing.T) {
 		}
 		c.peer.Open(1 << 40)
 		p.settle()
-		if got := c.take(); len(got) != 13 || len(c.waiting) > 0 || !c.peer.Closed() {
-			t.Fatalf("seed %d: %d of 13 answers came, waiting are %v, closed %v", seed, len(got), c.waiting, c.peer.Closed())
+		if got := c.take(); len(got) != 13 || len(c.Waiting) > 0 || !c.peer.Closed() {
+			t.Fatalf("seed %d: %d of 13 answers came, waiting are %v, closed %v", seed, len(got), c.Waiting, c.peer.Closed())
 		}
 		if p.sessions() != 1 {
 			t.Fatalf("seed %d: the session has ended with its connection", seed)

@@ -26,7 +26,8 @@ func TestKeeperWritesMatchTheModel(t *testing.T) {
 		for range 15 {
 			c := clients[r.IntN(len(clients))]
 			p.pass(time.Millisecond)
-			m.now, m.session = p.clock.WallMs(), c.session
+			m.now = p.clock.WallMs()
+			m.session = c.ID
 			var want []frameIn
 			for range 1 + r.IntN(20) {
 				want = append(want, askRandomWrite(r, c, m))

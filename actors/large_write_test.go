@@ -152,7 +152,8 @@ func TestOtherClientsAreServedDuringALargeWrite(t *testing.T) {
 		waiting.ask(messages.OpSetData, setRequest("/calm", "x", -1))
 		s.settle()
 		waiting.call(messages.OpPing, nil)
-		if s.finish(); len(waiting.take()) > 1 || len(waiting.waiting) > 0 {
+		s.finish()
+		if len(waiting.take()) > 1 || len(waiting.Waiting) > 0 {
 			t.Error("the later write was not answered once")
 		}
 	})
@@ -289,8 +290,8 @@ func TestNoReplyHasTheZxidOfALargeWriteBeforeItsEvents(t *testing.T) {
 		c.ask(messages.OpGetData, getRequest("/calm", false))
 		s.settle()
 		s.finish()
-		if got := c.take(); len(got) != 2 || (got[0].op == messages.OpGetData) != (c.last == before) {
-			t.Fatalf("received %v with zxid %v after %v", got, c.last, before)
+		if got := c.take(); len(got) != 2 || (got[0].op == messages.OpGetData) != (c.Zxid == before) {
+			t.Fatalf("received %v with zxid %v after %v", got, c.Zxid, before)
 		}
 	})
 }

@@ -28,15 +28,15 @@ func TestConnectionsWaitWhileTheLeaseHasLapsed(t *testing.T) {
 		p.pass(time.Second)
 		fresh.take()
 		moved.take()
-		if got := c.take(); len(got) != 0 || fresh.ready || moved.ready || p.sessions() != 2 {
-			t.Fatalf("seed %d, without a lease: replies %v, new session %v, reconnect %v", seed, got, fresh.ready, moved.ready)
+		if got := c.take(); len(got) != 0 || fresh.Granted || moved.Granted || p.sessions() != 2 {
+			t.Fatalf("seed %d, without a lease: replies %v, new session %v, reconnect %v", seed, got, fresh.Granted, moved.Granted)
 		}
 
 		renew()
 		fresh.take()
 		moved.take()
-		if got := c.take(); len(got) != 2 || !fresh.ready || !moved.ready {
-			t.Fatalf("seed %d, after the renewal: replies %v, new session %v, reconnect %v", seed, got, fresh.ready, moved.ready)
+		if got := c.take(); len(got) != 2 || !fresh.Granted || !moved.Granted {
+			t.Fatalf("seed %d, after the renewal: replies %v, new session %v, reconnect %v", seed, got, fresh.Granted, moved.Granted)
 		}
 	}
 }

@@ -88,9 +88,12 @@ func TestLongSessionExpiresThoughPrepFails(t *testing.T) {
 		}
 		left := 0
 		p.view.Load().Tree.Read(func(t *tree.Tree) { left = t.EphemeralCount() })
-		if late := p.dial(c); left != 0 {
+		if left != 0 {
 			t.Fatalf("seed %d: %d ephemerals are left", seed+1, left)
-		} else if p.settle(); len(late.take()) > 0 || !late.rejected {
+		}
+		late := p.dial(c)
+		p.settle()
+		if len(late.take()) > 0 || !late.Rejected {
 			t.Fatalf("seed %d: the session came back", seed+1)
 		}
 	}

@@ -65,7 +65,7 @@ func TestWriteToTheListedNodeWaitsForALongRead(t *testing.T) {
 			writer.ask(messages.OpExists, getRequest("/l", false))
 			s.advance(6)
 			writer.call(messages.OpPing, nil)
-			if got := other.call(messages.OpExists, getRequest("/l", true)); !bytes.Equal(got.body, before.body) || len(writer.waiting) != 2 {
+			if got := other.call(messages.OpExists, getRequest("/l", true)); !bytes.Equal(got.body, before.body) || len(writer.Waiting) != 2 {
 				t.Error("the write, or the read after it, has not waited")
 			}
 			s.finish()
@@ -123,7 +123,7 @@ func TestBacklogAfterALongReadIsAppliedInSteps(t *testing.T) {
 			t.Fatalf("one step has applied %d batches", n)
 		}
 	}
-	if len(writer.waiting) > 0 {
-		t.Errorf("%d writes have no reply", len(writer.waiting))
+	if len(writer.Waiting) > 0 {
+		t.Errorf("%d writes have no reply", len(writer.Waiting))
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -57,7 +57,7 @@ func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 				crowd[i%clients] = c
 			}
 			op, body := source.Next()
-			frame := frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: int32(i), Op: op}), body...))
+			frame := jutetest.Request(int32(i), op, body)
 			for range 1 + r.IntN(40)/39*200 { // occasionally a client repeats the same request many times
 				c.peer.Send(frame)
 			}

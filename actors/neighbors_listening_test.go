@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 func TestFewLargeRequestsKeepPingsReadableWhileQueuesAreFull(t *testing.T) {
@@ -64,13 +65,13 @@ func TestProbesOfALeaseOvertakeHeldRequestsOneAtATime(t *testing.T) {
 	p, v := newValve(t, smallLimit)
 	peer := p.net.Dial()
 	send := func(xid int32, op messages.OpCode, body []byte) {
-		peer.Send(frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: xid, Op: op}), body...)))
+		peer.Send(jutetest.Request(xid, op, body))
 	}
 	probes := func() int {
 		p.settle()
 		return len(slices.DeleteFunc(slices.Clone(v.held), func(r messages.Request) bool { return r.Op != messages.OpSync }))
 	}
-	peer.Send(frameOf(jute.ConnectRequest{Timeout: 10_000, HasReadOnly: true}.AppendWantingReasons(nil)))
+	peer.Send(jutetest.Frame(jute.ConnectRequest{Timeout: 10_000, HasReadOnly: true}.AppendWantingReasons(nil)))
 	send(firstProbe, messages.OpSync, pathRequest("/"))
 	p.settle()
 	v.shut = true
@@ -92,7 +93,7 @@ func TestListeningEndsForAClientThatOnlySendsPings(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{})
 	c := p.connect(nil)
 	c.peer.Window = 0
-	ping := frameOf(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}))
+	ping := jutetest.Ping()
 	c.peer.Send(bytes.Repeat(ping, 300_000))
 	for range 8 {
 		p.pass(time.Second)

@@ -89,8 +89,8 @@ func (c *client) wantAllReplies() {
 			c.p.t.Fatalf("got %v", f)
 		}
 	}
-	if len(c.waiting) > 0 {
-		c.p.t.Fatalf("%d requests have no reply; closed: %v", len(c.waiting), c.peer.Closed())
+	if len(c.Waiting) > 0 {
+		c.p.t.Fatalf("%d requests have no reply; closed: %v", len(c.Waiting), c.peer.Closed())
 	}
 }
 

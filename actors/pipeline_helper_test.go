@@ -20,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -206,22 +207,9 @@ func (p *pipeline) pass(d time.Duration) {
 
 // client is a client that checks what it may rely on: replies in the order of its requests, zxids that never fall.
 type client struct {
-	p        *pipeline
-	peer     *actortest.Peer
-	split    jute.Splitter
-	session  messages.SessionID
-	password []byte
-	rejected bool
-	ready    bool
-	xid      int32
-	waiting  []asked
-	last     messages.Zxid
-	got      []frameIn // what has come and wasn't taken
-}
-
-type asked struct {
-	xid int32
-	op  messages.OpCode
+	jutetest.Session
+	p    *pipeline
+	peer *actortest.Peer
 }
 
 // frameIn is a reply, or a watch event (op OpNotification).
@@ -244,15 +232,16 @@ func (f frameIn) String() string {
 // dial opens a connection and asks for a session: a new one, or that of another client.
 func (p *pipeline) dial(old *client) *client {
 	p.t.Helper()
-	c := &client{p: p, peer: p.net.Dial(), split: jute.Splitter{Limit: 1 << 30}}
+	c := &client{p: p, peer: p.net.Dial()}
 	if c.peer == nil {
 		p.t.Fatal("nobody accepts connections")
 	}
-	r := jute.ConnectRequest{Timeout: 10_000, Password: make([]byte, 16), HasReadOnly: true}
+	r := jutetest.NewSessionRequest(10 * time.Second)
 	if old != nil {
-		r.Session, r.Password, r.LastZxidSeen, c.xid = old.session, old.password, old.last, old.xid
+		r = old.ConnectRequest(10 * time.Second)
+		c.Xid = old.Xid
 	}
-	c.peer.Send(frameOf(r.Append(nil)))
+	c.peer.Send(jutetest.Frame(r.Append(nil)))
 	return c
 }
 
@@ -261,79 +250,30 @@ func (p *pipeline) connect(old *client) *client {
 	p.t.Helper()
 	c := p.dial(old)
 	p.settle()
-	if c.take(); !c.ready {
+	c.take()
+	if !c.Granted {
 		p.t.Fatal("no session")
 	}
 	return c
 }
 
-func frameOf(body []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
-}
-
 // ask sends a request and doesn't wait.
 func (c *client) ask(op messages.OpCode, body []byte) int32 {
-	c.xid++
-	c.peer.Send(frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: c.xid, Op: op}), body...)))
-	if op != messages.OpPing {
-		c.waiting = append(c.waiting, asked{c.xid, op})
-	}
-	return c.xid
+	c.peer.Send(c.Request(op, body))
+	return c.Xid
 }
 
 // take reads what has arrived, checks the order, and gives it.
-func (c *client) take() []frameIn {
+func (c *client) take() (got []frameIn) {
 	c.p.t.Helper()
-	if err := c.split.Feed(c.peer.Receive()); err != nil {
+	replies, err := c.Feed(c.peer.Receive())
+	if err != nil {
 		c.p.t.Fatal(err)
 	}
-	for {
-		frame, ok := c.split.Next()
-		if !ok {
-			break
-		}
-		c.frame(frame)
+	for _, r := range replies {
+		got = append(got, frameIn{op: r.Op, xid: r.Xid, zxid: r.Zxid, err: r.Err, body: r.Body, event: r.Event})
 	}
-	got := c.got
-	c.got = nil
 	return got
-}
-
-func (c *client) frame(frame []byte) {
-	t := c.p.t
-	t.Helper()
-	if !c.ready && !c.rejected {
-		r, err := jute.DecodeConnectResponse(frame)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.session, c.password = r.Session, r.Password
-		c.ready, c.rejected = r.Timeout > 0, r.Timeout == 0
-		return
-	}
-	d := jute.NewDecoder(frame)
-	h := jute.DecodeReplyHeader(&d)
-	f := frameIn{xid: h.Xid, zxid: h.Zxid, err: h.Err}
-	switch {
-	case h.Xid == messages.XidWatchEvent:
-		f.event = jute.DecodeWatcherEvent(&d)
-	case h.Xid == messages.XidPing:
-		f.op = messages.OpPing
-	default:
-		if len(c.waiting) == 0 || c.waiting[0].xid != h.Xid {
-			t.Fatalf("a reply to xid %d came, waiting are %v", h.Xid, c.waiting)
-		}
-		f.op = c.waiting[0].op
-		c.waiting = c.waiting[1:]
-	}
-	if h.Xid >= 0 && h.Err != messages.ErrUnimplemented && f.op != messages.OpSASL {
-		if h.Zxid < c.last {
-			t.Fatalf("the reply to xid %d has zxid %v, one before it %v", h.Xid, h.Zxid, c.last)
-		}
-		c.last = h.Zxid
-	}
-	f.body = d.Rest()
-	c.got = append(c.got, f)
 }
 
 // call sends a request, waits, and gives its reply, the last of what came.

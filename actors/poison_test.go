@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -203,16 +204,14 @@ func TestABrokenStageThatStartsSlowlyFailsByItsPolicy(t *testing.T) {
 	}
 	p.settle()
 	if _, stats := p.status("s"); len(c.take()) != 100 || stats.Failures.Load() > 12 {
-		t.Errorf("%d requests wait after %d failures", len(c.waiting), stats.Failures.Load())
+		t.Errorf("%d requests wait after %d failures", len(c.Waiting), stats.Failures.Load())
 	}
 }
 
 // poisonedReader returns a client whose permission checks of /node panic.
 func (p *pipeline) poisonedReader() *client {
 	c := p.connect(nil)
-	body := jute.AppendBuffer(jute.AppendString(jute.AppendInt(nil, 0), poison.Scheme()), []byte("reader"))
-	c.peer.Send(frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidAuth, Op: messages.OpAuth}), body...)))
-	c.waiting = append(c.waiting, asked{messages.XidAuth, messages.OpAuth})
+	c.peer.Send(jutetest.Auth(poison.Scheme(), "reader"))
 	p.settle()
 	c.take()
 	return c

@@ -162,12 +162,12 @@ func (s *scene) seen() string {
 	var b strings.Builder
 	for _, name := range names {
 		c := s.clients[name]
-		was := c.ready || c.rejected
+		was := c.Granted || c.Rejected
 		got := c.take()
-		if !was && c.ready {
-			fmt.Fprintf(&b, "%s: has session %v\n", name, c.session)
+		if !was && c.Granted {
+			fmt.Fprintf(&b, "%s: has session %v\n", name, c.ID)
 		}
-		if !was && c.rejected {
+		if !was && c.Rejected {
 			fmt.Fprintf(&b, "%s: is rejected\n", name)
 		}
 		for _, f := range got {

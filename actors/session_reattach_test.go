@@ -20,7 +20,7 @@ func TestTakenOverSessionHearsNothingMoreOfItsOldConnection(t *testing.T) {
 			old.ask(messages.OpSetData, setRequest("/n", "old", -1))
 		}
 		next := p.dial(old)
-		for !next.ready {
+		for !next.Granted {
 			if !p.steps.Step() {
 				t.Fatalf("seed %d: no session", seed+1)
 			}
@@ -69,11 +69,12 @@ func TestWrongPasswordKicksTheHolder(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{})
 	c := p.connect(nil)
 	thief := *c
-	thief.password = make([]byte, 16)
+	thief.Password = make([]byte, 16)
 	bad := p.dial(&thief)
 	p.settle()
-	if bad.take(); !bad.rejected || !bad.peer.Closed() || !c.peer.Closed() {
-		t.Errorf("rejected %v, closed %v, the holder's connection closed %v", bad.rejected, bad.peer.Closed(), c.peer.Closed())
+	bad.take()
+	if !bad.Rejected || !bad.peer.Closed() || !c.peer.Closed() {
+		t.Errorf("rejected %v, closed %v, the holder's connection closed %v", bad.Rejected, bad.peer.Closed(), c.peer.Closed())
 	}
 	p.connect(c)
 }
@@ -108,7 +109,7 @@ func TestWatchKnowsTheLatestIdentities(t *testing.T) {
 		packet := jute.AuthPacket{Scheme: "digest", Auth: []byte("ann:pw")}
 		c.ask(messages.OpAuth, packet.Append(nil))
 		p.settle()
-		c.waiting = nil // auth is answered before what was asked earlier
+		c.Waiting = nil // auth is answered before what was asked earlier
 		other.call(messages.OpAuth, packet.Append(nil))
 		c.peer.Receive()
 		create := jute.CreateRequest{Path: "/secret", ACL: []messages.ACL{{
@@ -117,7 +118,7 @@ func TestWatchKnowsTheLatestIdentities(t *testing.T) {
 		if r := other.call(messages.OpCreate, create.Append(nil, messages.OpCreate)); r.err != 0 {
 			t.Fatal(r)
 		}
-		c.ready = true
+		c.Granted = true
 		if got := c.take(); len(got) != 1 || got[0].event.Type != messages.EventNodeCreated {
 			t.Errorf("seed %d: got %v, want the node's creation", seed+1, got)
 		}

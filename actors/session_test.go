@@ -66,7 +66,8 @@ func TestSessionsExpireBetweenTheirTimeoutAndATickLater(t *testing.T) {
 		}
 		if late := p.dial(c); late != nil {
 			p.settle()
-			if late.take(); !late.rejected || !late.peer.Closed() {
+			late.take()
+			if !late.Rejected || !late.peer.Closed() {
 				t.Errorf("seed %d: an expired session was reattached", seed+1)
 			}
 		}

@@ -135,7 +135,7 @@ func (s *simulation) step() {
 		s.clock.Advance(time.Duration(s.rand.IntN(3000))*time.Millisecond, nil)
 	case n == 3 && s.rand.IntN(3) == 0:
 		s.failing = []string{"request", "prep", "sync", "commit", "final"}[s.rand.IntN(5)]
-	case !a.c.ready:
+	case !a.c.Granted:
 	case n == 4:
 		a.ask(messages.OpCloseSession, question{}, nil)
 	default:
@@ -149,11 +149,11 @@ func (s *simulation) reconnect(a *actorOf) {
 		return
 	}
 	old := a.c
-	if old != nil && (!old.ready || old.rejected) {
+	if old != nil && (!old.Granted || old.Rejected) {
 		old = nil
 	}
 	if a.c = s.dial(old); old != nil {
-		a.c.last = old.last
+		a.c.Zxid = old.Zxid
 	}
 	a.conns = append(a.conns, &observer{client: a.c, asked: map[int32]question{}})
 }
@@ -212,8 +212,8 @@ func (s *simulation) finish(seed uint64) {
 	for _, a := range s.actors {
 		for _, o := range a.conns {
 			o.look()
-			if len(o.waiting) > 0 && !o.peer.Closed() && !o.peer.Left() {
-				s.t.Errorf("seed %d: %v were never answered, and the connection is open", seed, o.waiting)
+			if len(o.Waiting) > 0 && !o.peer.Closed() && !o.peer.Left() {
+				s.t.Errorf("seed %d: %v were never answered, and the connection is open", seed, o.Waiting)
 			}
 			v := verdict{t: s.t, h: history, o: o, seed: seed, data: map[string]messages.Zxid{}, child: map[string]messages.Zxid{}}
 			v.check()
@@ -231,7 +231,7 @@ type verdict struct {
 }
 
 func (v *verdict) errorf(format string, args ...any) {
-	v.t.Errorf("seed %d, session %v: %s", v.seed, v.o.session, fmt.Sprintf(format, args...))
+	v.t.Errorf("seed %d, session %v: %s", v.seed, v.o.ID, fmt.Sprintf(format, args...))
 }
 
 func (v *verdict) check() {
@@ -287,7 +287,7 @@ func (v *verdict) nothingMissed(f frameIn) {
 func (v *verdict) write(f frameIn) {
 	failed := f.err != messages.ErrOK ||
 		(f.op == messages.OpMulti && strings.HasPrefix(string(f.body), "\xff\xff\xff\xff\x00"))
-	zxid, happened := v.h.xids[v.o.session][f.xid]
+	zxid, happened := v.h.xids[v.o.ID][f.xid]
 	switch {
 	case failed && happened:
 		v.errorf("request %d was rejected (%v), and happened as %v", f.xid, f.err, zxid)

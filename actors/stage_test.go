@@ -110,7 +110,7 @@ func TestStageThatPanics(t *testing.T) {
 				c := p.dial(nil)
 				p.settle()
 				c.take()
-				if !c.ready {
+				if !c.Granted {
 					t.Fatalf("%v, %v: no session", place, policy)
 				}
 				c.ask(messages.OpCreate, createRequest(fmt.Sprintf("/a%d", n), 0))

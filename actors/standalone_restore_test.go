@@ -34,7 +34,7 @@ func TestRestoreOfAServerThatRunsAlone(t *testing.T) {
 	if size := listed(c); size < 20_000 { // the list is now cached
 		t.Fatalf("the list has %d bytes", size)
 	}
-	seen := c.last
+	seen := c.Zxid
 
 	prepared, err := p.store.PrepareReplacement(backup, persistence.RestoreZxidAlone(seen, backup.LastZxid()), config)
 	if err != nil {
@@ -53,12 +53,13 @@ func TestRestoreOfAServerThatRunsAlone(t *testing.T) {
 	}
 	again := p.dial(c)
 	p.settle()
-	if again.take(); !again.rejected {
+	again.take()
+	if !again.Rejected {
 		t.Error("a session outlives the restore")
 	}
 	c = p.connect(nil)
-	if !exists(c, "/kept") || exists(c, "/later") || c.last <= seen {
-		t.Errorf("the backup's state isn't served, at %v after %v", c.last, seen)
+	if !exists(c, "/kept") || exists(c, "/later") || c.Zxid <= seen {
+		t.Errorf("the backup's state isn't served, at %v after %v", c.Zxid, seen)
 	}
 	if size := listed(c); size != 4 {
 		t.Errorf("a list of %d bytes outlives the restore", size)

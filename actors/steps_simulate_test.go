@@ -43,7 +43,7 @@ func TestLongReadsAndLargeWritesTogether(t *testing.T) {
 			}
 			r.settle()
 			r.compareResults()
-			if slices.ContainsFunc(r.clients, func(c *client) bool { return len(c.waiting) > 0 }) || r.view.Load() != view {
+			if slices.ContainsFunc(r.clients, func(c *client) bool { return len(c.Waiting) > 0 }) || r.view.Load() != view {
 				t.Fatal("a request has no reply, or the pipeline was restarted")
 			}
 		})

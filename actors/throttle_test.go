@@ -56,7 +56,7 @@ func TestRequestsInThePipelineAreLimited(t *testing.T) {
 		p.settle()
 		for i, from := range clients {
 			got := from.take()
-			if len(got) != 40 || len(from.waiting) > 0 {
+			if len(got) != 40 || len(from.Waiting) > 0 {
 				t.Fatalf("seed %d: client %d got %d answers of 40", seed+1, i, len(got))
 			}
 			for _, f := range got {

@@ -30,8 +30,8 @@ func TestWayOfAWrite(t *testing.T) {
 		t.Fatalf("%d slow writes, want 1: %+v", len(slow), slow)
 	}
 	w := slow[0]
-	if w.Path != "/zookeeper" || w.Op != messages.OpSetData || w.Session != c.session || w.Zxid != p.view.Load().LastZxid() {
-		t.Errorf("%+v is the slowest one, want the last write of session %v", w, c.session)
+	if w.Path != "/zookeeper" || w.Op != messages.OpSetData || w.Session != c.ID || w.Zxid != p.view.Load().LastZxid() {
+		t.Errorf("%+v is the slowest one, want the last write of session %v", w, c.ID)
 	}
 	if w.Total != 40_000 || w.Parts != [timeline.Parts]int64{timeline.Log: 40_000} {
 		t.Errorf("it took %d us in the parts %v, want 40 ms before the fsync", w.Total, w.Parts)

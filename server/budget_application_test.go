@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server"
 )
 
@@ -115,15 +116,13 @@ func (l *hotLoad) createFor(owner messages.Identity, path, value string) {
 
 // reply sends a request that must succeed, and returns the body of its reply.
 func (l *hotLoad) reply(c *meteredSocket, r hotRequest) []byte {
-	const headerBytes = 16
 	l.send(c, r)
 	l.run()
-	frame := l.nextFrame(c)
-	d := jute.NewDecoder(frame)
-	if h := jute.DecodeReplyHeader(&d); h.Err != messages.ErrOK {
-		l.t.Fatalf("%v returned %v", r.op, h.Err)
+	reply, err := jutetest.DecodeReply(l.nextFrame(c))
+	if err != nil || reply.Err != messages.ErrOK {
+		l.t.Fatalf("%v returned %v, %v", r.op, reply.Err, err)
 	}
-	return frame[headerBytes:]
+	return reply.Body
 }
 
 func (l *hotLoad) login(c *meteredSocket) {

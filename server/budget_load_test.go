@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // loadShape is a number of clients, and the number of requests that each sends before it waits for the replies.
@@ -36,10 +37,10 @@ func (l *hotLoad) requests() int { return l.clients * l.window }
 // connect opens a session for each client.
 func (l *hotLoad) connect() {
 	l.conns = nil
-	request := jute.ConnectRequest{Timeout: 40_000, Password: make([]byte, 16), HasReadOnly: true}
+	request := jutetest.NewSessionRequest(40 * time.Second)
 	for i := range l.clients {
 		l.conns = append(l.conns, l.dial(l.servers[i%len(l.servers)].ClientAddress()))
-		l.conns[i].send(jute.AppendBuffer(nil, request.Append(nil)))
+		l.conns[i].send(jutetest.Frame(request.Append(nil)))
 	}
 	l.run()
 	for _, c := range l.conns {

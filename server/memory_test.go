@@ -6,9 +6,11 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 	"weak"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
@@ -91,18 +93,15 @@ func TestUndeleteWorksWhileNewSessionsAreRefused(t *testing.T) {
 	if err := c.Delete(t.Context(), "/gone", -1); err != nil {
 		t.Fatal(err)
 	}
-	hello := jute.ConnectRequest{Timeout: 600_000, Password: make([]byte, 16)}
-	for n, refused := 0, false; !refused; n++ {
-		conn, err := net.Dial("tcp", m.Address())
-		if err != nil || n > 100 {
+	for n := 0; ; n++ {
+		if _, err := servertest.DialWire(t, m.Address()).Open(10 * time.Minute); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatalf("session %d: %v", n, err)
+		} else if err != nil {
+			break
 		}
-		t.Cleanup(func() { _ = conn.Close() })
-		if _, err := conn.Write(jute.AppendBuffer(nil, hello.Append(nil))); err != nil {
-			t.Fatal(err)
+		if n == 100 {
+			t.Fatal("the server has refused no session")
 		}
-		_, err = conn.Read(make([]byte, 1))
-		refused = err != nil
 	}
 	if r := m.HTTP(http.MethodPost, "/undelete?path=/gone", ""); !strings.Contains(r.Body, `"finished":true`) {
 		t.Errorf("%d %s", r.Status, r.Body)

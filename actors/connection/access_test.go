@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // storedUserConn returns a TLS connection with a session, on a server that requires a login and has the stored user ann.
@@ -149,7 +150,7 @@ func TestHandshakeRefusesAnOutdatedServer(t *testing.T) {
 			c.wait.suspend(Suspend{})
 		}
 		r := jute.ConnectRequest{LastZxidSeen: test.seen, Password: make([]byte, 16), HasReadOnly: true, ReadOnly: test.allowsReadOnly}
-		if out := c.Bytes(frame(r.Append(nil)), 0); sends[*messages.Connect](out) != test.opens {
+		if out := c.Bytes(jutetest.Frame(r.Append(nil)), 0); sends[*messages.Connect](out) != test.opens {
 			t.Errorf("%+v: the handshake sends %v", test, out)
 		}
 	}

@@ -2,7 +2,6 @@ package connection
 
 import (
 	"bytes"
-	"encoding/binary"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 func testConn(t *testing.T) *Conn {
@@ -20,18 +20,14 @@ func testConn(t *testing.T) *Conn {
 	return NewConn(7, "127.0.0.1:4000", o, actortest.Auth(t), func() messages.Zxid { return 100 })
 }
 
-func frame(body []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
-}
-
 func connectFrame(zxid messages.Zxid, timeout int32, session messages.SessionID, legacy bool) []byte {
 	r := jute.ConnectRequest{LastZxidSeen: zxid, Timeout: timeout, Session: session,
 		Password: make([]byte, 16), HasReadOnly: !legacy}
-	return frame(r.Append(nil))
+	return jutetest.Frame(r.Append(nil))
 }
 
 func requestFrame(xid int32, op messages.OpCode, body ...byte) []byte {
-	return frame(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: xid, Op: op}), body...))
+	return jutetest.Request(xid, op, body)
 }
 
 // serving is a connection with a session.
@@ -159,7 +155,7 @@ func TestConnRejectsNonsense(t *testing.T) {
 	}{
 		"negative length":      {[]byte{0xff, 0xff, 0xff, 0xff}, "negative"},
 		"too long":             {[]byte{0x7f, 0, 0, 0}, "jute.maxbuffer"},
-		"no room for a header": {frame([]byte{1, 2, 3}), "too short"},
+		"no room for a header": {jutetest.Frame([]byte{1, 2, 3}), "too short"},
 		"broken auth":          {requestFrame(1, messages.OpAuth, 0, 0), "auth"},
 		"sasl without token":   {requestFrame(1, messages.OpSASL, 0xff, 0xff, 0xff, 0xff), "SASL"},
 	} {
@@ -173,7 +169,7 @@ func TestConnRejectsNonsense(t *testing.T) {
 		}
 	}
 	broken := testConn(t)
-	broken.Bytes(frame([]byte{0, 0, 0, 0, 1}), 0)
+	broken.Bytes(jutetest.Frame([]byte{0, 0, 0, 0, 1}), 0)
 	wantClosed(t, broken, "ConnectRequest")
 }
 
@@ -273,14 +269,14 @@ func TestConnOfAReadOnlyServer(t *testing.T) {
 	o.ReadOnly = true
 	for _, r := range []jute.ConnectRequest{{}, {HasReadOnly: true}} {
 		c := NewConn(7, "127.0.0.1:4000", o, actortest.Auth(t), func() messages.Zxid { return 100 })
-		if out := c.Bytes(frame(r.Append(nil)), 0); out != nil || len(c.out.frames) > 0 {
+		if out := c.Bytes(jutetest.Frame(r.Append(nil)), 0); out != nil || len(c.out.frames) > 0 {
 			t.Errorf("%+v got an answer", r)
 		}
 		wantClosed(t, c, "read-only mode")
 	}
 	c := NewConn(7, "127.0.0.1:4000", o, actortest.Auth(t), func() messages.Zxid { return 100 })
 	r := jute.ConnectRequest{HasReadOnly: true, ReadOnly: true}
-	c.Bytes(frame(r.Append(nil)), 0)
+	c.Bytes(jutetest.Frame(r.Append(nil)), 0)
 	c.SessionReady(&messages.SessionReady{Session: 9, Timeout: 10000, Password: make([]byte, 16)}, 0)
 	written := c.TakeOutput()
 	answer, err := jute.DecodeConnectResponse(written.Next()[4:])

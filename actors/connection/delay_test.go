@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // fakeLimits admits as many requests as it has tokens.
@@ -51,7 +52,7 @@ func wantForwarded(t *testing.T, c *Conn, want ...int32) {
 }
 
 func errorFrame(xid int32, code messages.ErrCode) []byte {
-	return frame(jute.AppendReplyHeader(nil, jute.ReplyHeader{Xid: xid, Err: code}))
+	return jutetest.Frame(jute.AppendReplyHeader(nil, jute.ReplyHeader{Xid: xid, Err: code}))
 }
 
 func TestDelayedRequestsKeepTheirOrder(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 const testKeeperLimit = 4 << 20
@@ -25,7 +26,7 @@ func keeperConn(t *testing.T) *Conn {
 // handshake returns ClickHouse's handshake. Its length does not count the options.
 func handshake(version int32, options ...byte) []byte {
 	r := jute.ConnectRequest{ProtocolVersion: version, Password: make([]byte, 16), HasReadOnly: true, ReadOnly: true}
-	return slices.Insert(frame(r.Append(nil)), 8, options...)
+	return slices.Insert(jutetest.Frame(r.Append(nil)), 8, options...)
 }
 
 // deliver passes the input in chunks of the given size, opens the session when it is requested, and returns the notices.
@@ -69,7 +70,7 @@ func compressed(frames []byte) []byte {
 
 func TestExtendedHandshakes(t *testing.T) {
 	narrow := requestFrame(5, messages.OpSync, 1, 2)
-	wide := frame(append(jute.AppendInt(jute.AppendLong(nil, 1<<32+5), int32(messages.OpSync)), 1, 2))
+	wide := jutetest.Frame(append(jute.AppendInt(jute.AppendLong(nil, 1<<32+5), int32(messages.OpSync)), 1, 2))
 	for _, v := range []struct {
 		version int32
 		options []byte
@@ -228,7 +229,7 @@ func TestTranslatedOutputKeepsSharedDataInTheBudget(t *testing.T) {
 		t.Errorf("after the first part: %d pieces, %d private bytes, %d bytes waiting", b.pieces, b.private, c.out.size())
 	}
 	got := slices.Concat(inHand.Next(), written(c))
-	if want := frame(append(binary.BigEndian.AppendUint64(nil, 1<<64-1), data...)); !bytes.Equal(got, want) {
+	if want := jutetest.Frame(append(binary.BigEndian.AppendUint64(nil, 1<<64-1), data...)); !bytes.Equal(got, want) {
 		t.Errorf("got %d bytes starting with %x, want %d starting with %x", len(got), got[:16], len(want), want[:16])
 	}
 	if b := c.out.backlog(&Unwritten{}, true); b.pieces != 0 || b.private != 0 {

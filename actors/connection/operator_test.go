@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // loggingIn returns an operator connection whose marker has been acknowledged, on a server that knows the superuser ann.
@@ -29,7 +30,7 @@ func TestOperatorLogin(t *testing.T) {
 	if _, out := authenticateClient(t, c, "secret"); len(out) != 0 || !auth.IsSuper(c.identities) || !c.isSessionless() {
 		t.Errorf("identities %v, messages to the pipeline %v, sessionless %v", c.identities, out, c.isSessionless())
 	}
-	c.Bytes(append(frame(nil), "GET /"...), 0)
+	c.Bytes(append(jutetest.Frame(nil), "GET /"...), 0)
 	if c.phase != phaseOperator || string(c.first) != "GET /" || c.isSessionless() {
 		t.Errorf("phase %v with input %q", c.phase, c.first)
 	}
@@ -45,7 +46,8 @@ func TestOperatorLoginWaitsForASlowStep(t *testing.T) {
 	p := c.auth.SASL()
 	p.Mechanism = slowLogin{p.Mechanism}
 	_, out := send(c, 1, []byte{})
-	if c.Bytes(frame(nil), 0); len(out) != 1 || c.phase != phaseProving || !c.isSessionless() {
+	c.Bytes(jutetest.Frame(nil), 0)
+	if len(out) != 1 || c.phase != phaseProving || !c.isSessionless() {
 		t.Fatalf("phase %v during the step, messages %v", c.phase, out)
 	}
 	step := out[0].Msg.(*saslStep)
@@ -58,7 +60,7 @@ func TestOperatorLoginWaitsForASlowStep(t *testing.T) {
 func TestOperatorLoginWithWrongPassword(t *testing.T) {
 	c := loggingIn(t)
 	authenticateClient(t, c, "wrong")
-	c.Bytes(frame(nil), 0)
+	c.Bytes(jutetest.Frame(nil), 0)
 	if c.phase != phaseClosed || !c.authFailed {
 		t.Errorf("phase %v, failure recorded: %v", c.phase, c.authFailed)
 	}

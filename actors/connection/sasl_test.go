@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // saslConn returns a connection with a session, on a server that knows the user ann.
@@ -40,7 +41,7 @@ func send(c *Conn, xid int32, token []byte) ([]byte, messages.Outbox) {
 
 // answer encodes a reply to xid with an error code and a token.
 func answer(xid int32, code messages.ErrCode, token []byte) []byte {
-	return frame(jute.AppendBuffer(jute.AppendReplyHeader(nil, jute.ReplyHeader{Xid: xid, Err: code}), token))
+	return jutetest.Frame(jute.AppendBuffer(jute.AppendReplyHeader(nil, jute.ReplyHeader{Xid: xid, Err: code}), token))
 }
 
 // authenticateClient runs a client's SASL exchange and returns the reply to its last token.

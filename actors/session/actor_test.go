@@ -1,7 +1,6 @@
 package session_test
 
 import (
-	"encoding/binary"
 	"testing"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -94,17 +94,14 @@ func (r *reporting) client(id messages.SessionID, skew time.Duration, silences .
 			}
 		}
 	}
-	receive := func(frame []byte) {
-		send(conn.Bytes(append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...), nowUs()))
-	}
+	receive := func(frame []byte) { send(conn.Bytes(frame, nowUs())) }
 	ms := int32(timeout.Milliseconds())
 	r.open(id)
-	receive((&jute.ConnectRequest{Timeout: ms, Password: make([]byte, messages.PasswordLength)}).Append(nil))
+	receive(jutetest.Frame(new(jutetest.NewSessionRequest(timeout)).Append(nil)))
 	send(conn.SessionReady(&messages.SessionReady{Conn: 1, Session: id, Timeout: ms}, nowUs()))
-	ping := jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing})
 	for _, silence := range silences {
 		last += silence
-		r.clock.After(last, func() { receive(ping) })
+		r.clock.After(last, func() { receive(jutetest.Ping()) })
 	}
 	return r.now() + last
 }

@@ -76,14 +76,13 @@ func reconnectAfterClose(t *testing.T, _ custom.Place, from, to *Server) {
 	holdLock(from, 1).Ask(messages.OpCloseSession, nil)
 	from.Settle()
 	r := reconnectRequest(to, "/lock")
-	c := &Client{s: to, process: to.process, peer: to.net.Dial(), split: jute.Splitter{Limit: 1 << 30}}
-	c.peer.Send(framed(r.AppendWantingReasons(nil)))
+	c := to.dial(r)
 	to.Pass(time.Second)
 	if _, ok := to.lookup("/lock"); !ok {
 		t.Fatal("the session was closed, although its earlier writes were abandoned")
 	}
 	c.receive()
-	if !c.ready {
+	if !c.session.Granted {
 		t.Fatal("the reconnect has no answer")
 	}
 	c.Ask(messages.OpCloseSession, nil)
@@ -144,7 +143,7 @@ func TestAReconnectDoesNotUndoAKill(t *testing.T) {
 	if _, ok := s.lookup("/lock"); !ok {
 		t.Fatal("the stage does not hold the end of the session")
 	}
-	s.net.Dial().Send(framed(r.AppendWantingReasons(nil)))
+	s.dial(r)
 	s.Pass(time.Second)
 	if _, ok := s.lookup("/lock"); ok {
 		t.Error("the killed session still holds its lock")

@@ -126,7 +126,7 @@ func TestACloseIsNotExecutedAfterAbandonedWrites(t *testing.T) {
 	s.Settle()
 	reconnect := jute.ConnectRequest{Timeout: 30_000, HasReadOnly: true, Password: make([]byte, messages.PasswordLength)}
 	s.view.Load().Tree.Read(func(t *tree.Tree) { reconnect.Session = t.EphemeralOwners()[0] })
-	s.net.Dial().Send(framed(reconnect.AppendWantingReasons(nil)))
+	s.dial(reconnect)
 	s.Pass(time.Second)
 	if _, ok := s.lookup("/lock"); !ok {
 		t.Error("the session was closed, although its earlier writes were abandoned")
@@ -145,10 +145,10 @@ func TestAReconnectDoesNotWaitForTheSessionsWrites(t *testing.T) {
 			session, _ := t.Session(r.Session)
 			r.Password = session.Password[:]
 		})
-		c := &Client{s: to, process: to.process, peer: to.net.Dial(), split: jute.Splitter{Limit: 1 << 30}}
-		c.peer.Send(framed(r.AppendWantingReasons(nil)))
+		c := to.dial(r)
 		to.Pass(time.Second)
-		if c.receive(); !c.ready {
+		c.receive()
+		if !c.session.Granted {
 			t.Fatal("the reconnect has no answer")
 		}
 		if code := c.Delete("/lock"); code != messages.ErrOK {

@@ -6,12 +6,13 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // call sends a request and waits for its reply, advancing the clock if a stage delays the request. It ends the test if no reply arrives.
 func (c *Client) call(op messages.OpCode, body []byte) Reply {
 	c.Ask(op, body)
-	c.wait(op, func() bool { return len(c.waiting) == 0 })
+	c.wait(op, func() bool { return len(c.session.Waiting) == 0 })
 	replies := c.Take()
 	return replies[len(replies)-1]
 }
@@ -38,8 +39,7 @@ func (c *Client) wait(op messages.OpCode, answered func() bool) {
 // Login authenticates the client with the digest scheme, so that stages see the user in Item.Identities. Any password is accepted.
 func (c *Client) Login(user, password string) messages.ErrCode {
 	c.auth = nil
-	packet := jute.AuthPacket{Scheme: "digest", Auth: []byte(user + ":" + password)}
-	c.peer.Send(framed(packet.Append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidAuth, Op: messages.OpAuth}))))
+	c.peer.Send(jutetest.Auth("digest", user+":"+password))
 	c.wait(messages.OpAuth, func() bool { return c.auth != nil })
 	return c.auth.Err
 }

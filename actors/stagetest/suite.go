@@ -216,7 +216,7 @@ func (c *checked) createParents() {
 // idle reports whether the client is waiting for neither a session nor a reply.
 func (c *Client) idle() bool {
 	c.receive()
-	return c.Closed() || c.rejected || c.ready && len(c.waiting) == 0
+	return c.Closed() || c.session.Rejected || (c.session.Granted && len(c.session.Waiting) == 0)
 }
 
 func (c *checked) servers() []*Server {
@@ -234,7 +234,8 @@ func (c *checked) connect(n int) error {
 	}
 	c.s.await(c.idle)
 	for _, cl := range c.clients {
-		if cl.Take(); !cl.ready {
+		cl.Take()
+		if !cl.session.Granted {
 			return fmt.Errorf("a client did not get a session: %s", c.describe(cl.s))
 		}
 	}
@@ -286,8 +287,8 @@ func (c *checked) answered() error {
 		if cl.wrong != nil {
 			return fmt.Errorf("client %d: %w", i, cl.wrong)
 		}
-		if len(cl.waiting) > 0 && !cl.Closed() {
-			return fmt.Errorf("client %d: %d requests are unanswered: %s", i, len(cl.waiting), c.describe(cl.s))
+		if len(cl.session.Waiting) > 0 && !cl.Closed() {
+			return fmt.Errorf("client %d: %d requests are unanswered: %s", i, len(cl.session.Waiting), c.describe(cl.s))
 		}
 	}
 	return nil

@@ -162,7 +162,7 @@ func (r *rule) alwaysRejects(f form) bool {
 	defer s.Stop()
 	for range probeRounds {
 		cl, reply := send(s, f.op, f.body)
-		if by := cl.Rejection(); by == nil || by.Stage != r.stage.ID || !cl.ready {
+		if by := cl.Rejection(); by == nil || by.Stage != r.stage.ID || !cl.session.Granted {
 			return false
 		}
 		if reply != nil && (reply.Err == messages.ErrThrottledOp || reply.Err == messages.ErrSystemError) {

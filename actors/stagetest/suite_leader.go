@@ -166,7 +166,7 @@ func (l *leaderChange) write(cl *Client, n int) {
 			cl.Ask(ops[i], body)
 			l.s.await(cl.idle)
 			for _, r := range cl.Take() {
-				if r.Err == messages.ErrOK && r.Xid == cl.xid {
+				if r.Err == messages.ErrOK && r.Xid == cl.session.Xid {
 					l.commits = append(l.commits, commit{r.Zxid, ops[i], path})
 				}
 			}

@@ -93,8 +93,8 @@ func (c *checked) closeSessions() error {
 			return err
 		}
 		for i, cl := range c.clients {
-			if _, stats := c.s.Status(c.stage.ID); len(cl.waiting) > 0 && stats.Refused.Load() == 0 {
-				return fmt.Errorf("client %d: the connection closed with %d requests unanswered", i, len(cl.waiting))
+			if _, stats := c.s.Status(c.stage.ID); len(cl.session.Waiting) > 0 && stats.Refused.Load() == 0 {
+				return fmt.Errorf("client %d: the connection closed with %d requests unanswered", i, len(cl.session.Waiting))
 			}
 		}
 	}

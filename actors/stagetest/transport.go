@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/internal/relay"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // pingInterval is how often the kit pings on behalf of a stage's Go client, on the test's clock.
@@ -97,7 +98,7 @@ func (t *stageTransport) fromClient(ctx context.Context, event any) {
 			return
 		}
 		for frame, ok := t.in.Next(); ok; frame, ok = t.in.Next() {
-			t.pending = append(t.pending, framed(frame)...)
+			t.pending = append(t.pending, jutetest.Frame(frame)...)
 		}
 		t.conn.Flushed()
 		t.deliver()
@@ -124,7 +125,7 @@ func (t *stageTransport) ping() {
 		return
 	}
 	t.pings++
-	t.pending = append(t.pending, framed(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}))...)
+	t.pending = append(t.pending, jutetest.Ping()...)
 	t.deliver()
 	t.process.After(pingInterval, t.ping)
 }
@@ -151,7 +152,7 @@ func (t *stageTransport) TryWrite(b []byte) (int, error) {
 			t.pings--
 			continue
 		}
-		t.conn.Deliver(framed(frame))
+		t.conn.Deliver(jutetest.Frame(frame))
 	}
 	return len(b), nil
 }

@@ -4,14 +4,13 @@ package tests
 
 import (
 	"encoding/binary"
-	"io"
-	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const (
@@ -68,9 +67,9 @@ type proxy struct {
 
 // link is one connection through the proxy.
 type link struct {
-	client, server net.Conn
-	muted          bool
-	pending        []request
+	*servertest.ProxyConn
+	marked  atomic.Bool // it belongs to the load
+	pending []request
 }
 
 type request struct {
@@ -83,7 +82,7 @@ type request struct {
 func (p *proxy) start(t *testing.T) string {
 	t.Helper()
 	p.changed.L, p.paths = &p.mu, map[string]bool{}
-	return benchtest.EachClient(t, p.serve).Addr().String()
+	return servertest.NewFrameProxy(t, p.server, p.intercept).Address()
 }
 
 // result waits until the clients have closed all connections.
@@ -96,46 +95,31 @@ func (p *proxy) result() *tally {
 	return &p.tally
 }
 
-// readFrame returns the next frame with its length, or nil. Anything else, such as a four-letter word, is returned as its first 4 bytes.
-func readFrame(c net.Conn) []byte {
-	frame := make([]byte, 4)
-	if _, err := io.ReadFull(c, frame); err != nil {
-		return nil
+func (p *proxy) intercept(c *servertest.ProxyConn) servertest.Hooks {
+	l := &link{ProxyConn: c}
+	return servertest.Hooks{
+		Request: func(f servertest.Frame) []byte {
+			switch {
+			case f.Handshake && int64(be.Uint32(f.Body[12:])) == markedTimeout.Milliseconds():
+				l.marked.Store(true)
+				p.addLinks(1)
+			case l.marked.Load():
+				return p.request(l, f.Body)
+			}
+			return f.Body
+		},
+		Reply: func(f servertest.Frame) []byte {
+			if f.Handshake || !l.marked.Load() {
+				return f.Body
+			}
+			return p.forwardReply(l, f.Body)
+		},
+		End: func() {
+			if l.marked.Load() {
+				p.addLinks(-1)
+			}
+		},
 	}
-	if frame[0] != 0 {
-		return frame
-	}
-	frame = append(frame, make([]byte, be.Uint32(frame))...)
-	if _, err := io.ReadFull(c, frame[4:]); err != nil {
-		return nil
-	}
-	return frame
-}
-
-func (p *proxy) serve(client net.Conn) {
-	server, err := net.Dial("tcp", p.server)
-	if err != nil {
-		return
-	}
-	defer func() { _ = server.Close() }()
-	handshake := readFrame(client)
-	_, _ = server.Write(handshake)
-	if len(handshake) <= 4 || int64(be.Uint32(handshake[16:])) != markedTimeout.Milliseconds() {
-		go func() { _, _ = io.Copy(server, client); _ = server.Close() }()
-		_, _ = io.Copy(client, server)
-		return
-	}
-	l := &link{client: client, server: server}
-	p.addLinks(1)
-	defer p.addLinks(-1)
-	_, _ = client.Write(readFrame(server))
-	var replies sync.WaitGroup
-	replies.Go(func() { p.forwardReplies(l) })
-	for frame := readFrame(client); frame != nil; frame = readFrame(client) {
-		_, _ = server.Write(p.request(l, frame))
-	}
-	_ = server.Close()
-	replies.Wait()
 }
 
 func (p *proxy) addLinks(n int) {
@@ -149,7 +133,7 @@ func (p *proxy) addLinks(n int) {
 func (p *proxy) request(l *link, frame []byte) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	op := int32(be.Uint32(frame[8:]))
+	op := int32(be.Uint32(frame[4:]))
 	closing := op == wire.OpClose.Code()
 	r := request{at: time.Now(), op: op, counted: !closing || p.closes}
 	if r.counted {
@@ -159,7 +143,7 @@ func (p *proxy) request(l *link, frame []byte) []byte {
 		r.faulted = p.requests == p.at && p.fault != lateEvents
 		p.triggered = p.triggered || r.faulted
 		if op == wire.OpGet.Code() {
-			p.paths[string(frame[max(16, len(frame)-7):len(frame)-1])] = true // the end of the name does not depend on the root
+			p.paths[string(frame[max(12, len(frame)-7):len(frame)-1])] = true // the end of the name does not depend on the root
 		}
 	}
 	l.pending = append(l.pending, r)
@@ -167,42 +151,35 @@ func (p *proxy) request(l *link, frame []byte) []byte {
 	case r.faulted && p.fault == stall:
 		p.resume = r.at.Add(p.pause)
 	case r.faulted && p.fault == refusal && !closing && op != wire.OpPing.Code():
-		b, start := wire.BeginFrame(nil, int32(be.Uint32(frame[4:])), wire.OpSync) // keeps the place in the order of replies
-		return wire.EndFrame(wire.AppendString(b, "/"), start)
+		return wire.AppendString(be.AppendUint32(frame[:4], uint32(wire.OpSync.Code())), "/") // keeps the place in the order of replies
 	}
 	return frame
 }
 
-func (p *proxy) forwardReplies(l *link) {
-	// The client may have sent further requests, which must still be read and counted.
-	defer func() { _ = l.client.(*net.TCPConn).CloseWrite() }() //nolint:errcheck,forcetypeassert // the listener is a TCP listener
-	for frame := readFrame(l.server); frame != nil; frame = readFrame(l.server) {
-		r, due := p.match(l, frame)
-		switch {
-		case r.faulted && p.fault == cut:
-			return
-		case l.muted, p.fault == lostEvents && r.at.IsZero():
-			continue
-		}
+// forwardReply delays a reply or an event, and returns the frame to send to the client, if any.
+func (p *proxy) forwardReply(l *link, frame []byte) []byte {
+	switch r, due := p.match(l, frame); {
+	case r.faulted && p.fault == cut:
+		l.EndReplies() // the client may have sent further requests, which must still be read and counted
+	case p.fault == silence && r.counted:
+		l.Mute()
+	case p.fault != lostEvents || !r.at.IsZero():
 		<-time.After(time.Until(due))
-		_, _ = l.client.Write(p.reply(r, frame))
+		return p.reply(r, frame)
 	}
-	if l.muted {
-		_, _ = io.Copy(io.Discard, l.client) // hides that the server has closed the connection
-	}
+	return nil
 }
 
 // match returns the request that a frame replies to, if any, and the time at which to forward the frame.
 func (p *proxy) match(l *link, frame []byte) (r request, due time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if int32(be.Uint32(frame[4:])) != wire.XidWatch {
+	if int32(be.Uint32(frame)) != wire.XidWatch {
 		r, l.pending = l.pending[0], l.pending[1:]
 	} else if p.fault == lateEvents && !p.triggered {
 		p.triggered, p.firstEvent = true, time.Now()
 		p.resume = p.firstEvent.Add(p.pause)
 	}
-	l.muted = l.muted || p.fault == silence && r.counted
 	if due = r.at.Add(delay); due.Before(p.resume) {
 		due = p.resume
 	}
@@ -216,8 +193,8 @@ func (p *proxy) reply(r request, frame []byte) []byte {
 	switch code := codeThrottled; {
 	case r.faulted && p.fault == refusal:
 		p.refused++
-		return wire.EndFrame(be.AppendUint32(frame[:16], uint32(code)), 0)
-	case r.counted && !p.recipe && be.Uint32(frame[16:]) != wire.CodeOK: // such as the delete after a refused create
+		return be.AppendUint32(frame[:12], uint32(code))
+	case r.counted && !p.recipe && be.Uint32(frame[12:]) != wire.CodeOK: // such as the delete after a refused create
 		p.refused++
 	case r.counted:
 		if r.op == wire.OpSet.Code() {

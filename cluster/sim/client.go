@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"encoding/binary"
 	"fmt"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // client is one client over all of its connections. Its session moves with it from server to server.
@@ -164,15 +164,11 @@ func (c *client) connect(s *server) {
 		}
 		c.w.trace.say(c.name, "connects to %s with session %v and last zxid %v", s.name, c.session, c.last)
 		if c.foreign {
-			v.write(frameOf(r.Append(nil)))
+			v.write(jutetest.Frame(r.Append(nil)))
 		} else {
-			v.write(frameOf(r.AppendWantingReasons(nil))) // the server then promises that syncs prove a session alive
+			v.write(jutetest.Frame(r.AppendWantingReasons(nil))) // the server then promises that syncs prove a session alive
 		}
 	})
-}
-
-func frameOf(body []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
 }
 
 // write sends bytes behind those that still wait.
@@ -330,5 +326,5 @@ func (v *visit) ask(q question, body []byte) {
 		v.asked = append(v.asked, q)
 		c.w.trace.say(c.name, "sends to %s: %v#%d %s", v.s.name, q.op, q.xid, q.path)
 	}
-	v.write(frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: xid, Op: q.op}), body...)))
+	v.write(jutetest.Request(xid, q.op, body))
 }

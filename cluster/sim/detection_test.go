@@ -127,8 +127,8 @@ func TestGuardLapseExpiresNoSession(t *testing.T) {
 	s[1].life.process.resume()
 	e.until("the lease is renewed", s[2].serving)
 	e.pass(50 * time.Millisecond)
-	if next := c.moveTo(s[2]); next.session != c.session || epochOf(s[2]) != 1 {
-		t.Errorf("the client has session %v in epoch %d, want %v in the first epoch", next.session, epochOf(s[2]), c.session)
+	if next := c.moveTo(s[2]); next.ID != c.ID || epochOf(s[2]) != 1 {
+		t.Errorf("the client has session %v in epoch %d, want %v in the first epoch", next.ID, epochOf(s[2]), c.ID)
 	}
 }
 

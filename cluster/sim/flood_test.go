@@ -118,7 +118,7 @@ func (e *floodScene) addFlooders(load floodLoad, n int, members ...int) {
 func (e *floodScene) keepPinging(c *sceneConn) {
 	if !c.closed {
 		c.ping()
-		e.later(c.timeout/3, func() { e.keepPinging(c) })
+		e.later(c.Timeout/3, func() { e.keepPinging(c) })
 	}
 }
 
@@ -161,7 +161,7 @@ func (e *floodScene) checkBound(bound int) {
 		request func() messages.Zxid
 	}{
 		{"a write", func() messages.Zxid { return quiet.set("/", "").succeeds().zxid }},
-		{"a handshake", func() messages.Zxid { return e.history.sessions[e.open(quiet.s).session].opened }},
+		{"a handshake", func() messages.Zxid { return e.history.sessions[e.open(quiet.s).ID].opened }},
 	} {
 		e.flood(4 * bound)
 		e.pass(500 * time.Microsecond) // the members read as much as they will, and commit nothing yet

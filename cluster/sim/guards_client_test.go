@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"fmt"
 	"time"
 
@@ -8,28 +9,23 @@ import (
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // sceneConn is a client connection that does nothing by itself: it neither pings nor reconnects.
 type sceneConn struct {
-	e        *scene
-	s        *server
-	host     string
-	t        engine.Transport
-	split    jute.Splitter
-	session  messages.SessionID
-	password []byte
-	timeout  time.Duration // as granted
-	record   *guarantees.Connection
-	seen     messages.Zxid // the lastZxidSeen of a connection that continues this one
-	newest   messages.Zxid // the highest zxid in a reply
-	xid      int32
-	pending  []*sceneCall
-	unsent   []byte // that the network has not accepted yet
-	writing  bool   // a WriteRest is in progress
-	events   int
-	ready    bool
-	closed   bool
+	jutetest.Session
+	e       *scene
+	s       *server
+	host    string
+	t       engine.Transport
+	record  *guarantees.Connection
+	seen    messages.Zxid // the lastZxidSeen of a connection that continues this one
+	pending []*sceneCall
+	unsent  []byte // that the network has not accepted yet
+	writing bool   // a WriteRest is in progress
+	events  int
+	closed  bool
 
 	onGranted func(*sceneConn) // may be nil
 }
@@ -47,11 +43,13 @@ type sceneCall struct {
 // dial starts to connect to a server. The connection continues the session of former, unless that is nil.
 func (e *scene) dial(s *server, timeout time.Duration, former *sceneConn) *sceneConn {
 	e.conns++
-	c := &sceneConn{e: e, s: s, host: fmt.Sprint("client", e.conns), split: jute.Splitter{Limit: 1 << 20}, xid: int32(1000 * e.conns)}
+	c := &sceneConn{e: e, s: s, host: fmt.Sprint("client", e.conns)}
+	c.Session = jutetest.Session{AllowOlderZxid: true, Xid: int32(1000 * e.conns)}
 	c.record = e.witnessed.Connection(c.host, s.name)
-	r := jute.ConnectRequest{Timeout: int32(timeout.Milliseconds()), Password: make([]byte, messages.PasswordLength), HasReadOnly: true}
+	r := jutetest.NewSessionRequest(timeout)
 	if former != nil {
-		r.Session, r.Password, r.LastZxidSeen = former.session, former.password, former.seen
+		r = former.ConnectRequest(timeout)
+		r.LastZxidSeen = former.seen
 	}
 	e.net.Host(c.host).Dial(s.address(clientPort), time.Second, func(t engine.Transport, err error) {
 		if err != nil {
@@ -60,7 +58,7 @@ func (e *scene) dial(s *server, timeout time.Duration, former *sceneConn) *scene
 		}
 		c.t = t
 		t.Start(c.received)
-		c.write(r.AppendWantingReasons(nil))
+		c.write(jutetest.Frame(r.AppendWantingReasons(nil)))
 	})
 	return c
 }
@@ -80,15 +78,14 @@ func (c *sceneConn) moveTo(s *server) *sceneConn {
 // granted waits for the session.
 func (c *sceneConn) granted() *sceneConn {
 	c.e.t.Helper()
-	c.e.until(c.s.name+" responds to a new connection", func() bool { return c.ready || c.closed })
-	if c.closed || c.session == 0 {
+	c.e.until(c.s.name+" responds to a new connection", func() bool { return c.Answered() || c.closed })
+	if c.closed || c.ID == 0 {
 		c.e.t.Fatalf("%s has refused a session", c.s.name)
 	}
 	return c
 }
 
-func (c *sceneConn) write(body []byte) {
-	frame := frameOf(body)
+func (c *sceneConn) write(frame []byte) {
 	c.record.Sent(frame)
 	c.unsent = append(c.unsent, frame...)
 	c.flush()
@@ -112,48 +109,39 @@ func (c *sceneConn) flush() {
 
 func (c *sceneConn) received(chunk []byte, _ error) {
 	c.record.Received(chunk)
-	if len(chunk) == 0 || c.split.Feed(chunk) != nil {
+	wasGranted := c.Granted
+	replies, err := c.Feed(bytes.Clone(chunk))
+	if err != nil {
+		c.e.t.Errorf("%s: %v", c.host, err)
+	}
+	if len(chunk) == 0 || err != nil {
 		c.closed = true
 		c.t.Close()
 		return
 	}
-	for frame, ok := c.split.Next(); ok; frame, ok = c.split.Next() {
-		if !c.ready {
-			r, err := jute.DecodeConnectResponse(frame)
-			c.session, c.password, c.ready = r.Session, append([]byte(nil), r.Password...), err == nil
-			c.timeout = time.Duration(r.Timeout) * time.Millisecond
-			if c.onGranted != nil && c.timeout > 0 {
-				c.onGranted(c)
-			}
-			continue
-		}
-		d := jute.NewDecoder(frame)
-		h := jute.DecodeReplyHeader(&d)
-		if h.Xid == messages.XidPing {
-			continue
-		}
-		if h.Xid == messages.XidWatchEvent {
+	if c.Granted && !wasGranted && c.onGranted != nil {
+		c.onGranted(c)
+	}
+	for _, r := range replies {
+		switch {
+		case r.Xid == messages.XidWatchEvent:
 			c.events++
-			continue
+		case r.Xid >= 0:
+			*c.pending[0] = sceneCall{conn: c, answered: true, code: r.Err, body: r.Body, zxid: r.Zxid, events: c.events}
+			c.pending = c.pending[1:]
 		}
-		*c.pending[0] = sceneCall{conn: c, answered: true, code: h.Err, body: append([]byte(nil), d.Rest()...), zxid: h.Zxid, events: c.events}
-		c.pending = c.pending[1:]
-		c.newest = max(c.newest, h.Zxid)
 	}
 }
 
 // send sends a request, and does not wait for the reply.
 func (c *sceneConn) send(op messages.OpCode, body []byte) *sceneCall {
-	c.xid++
 	c.pending = append(c.pending, &sceneCall{conn: c})
-	c.write(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: c.xid, Op: op}), body...))
+	c.write(c.Request(op, body))
 	return c.pending[len(c.pending)-1]
 }
 
 // ping sends a ping, whose reply appears only in the clients' history.
-func (c *sceneConn) ping() {
-	c.write(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}))
-}
+func (c *sceneConn) ping() { c.write(jutetest.Ping()) }
 
 func (c *sceneConn) create(path string) *sceneCall {
 	r := jute.CreateRequest{Path: path, ACL: messages.WorldACL(messages.PermAll)}

@@ -191,7 +191,7 @@ func TestGuardLeaderThatServesNoClients(t *testing.T) {
 	e.open(s[2])
 	late := e.dial(s[1], sceneTimeout, nil)
 	e.pass(sceneTick)
-	if !conns[1].closed || late.ready {
+	if !conns[1].closed || late.Answered() {
 		t.Error("the new leader has a client")
 	}
 }

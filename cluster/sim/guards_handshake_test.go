@@ -34,8 +34,8 @@ func TestGuardHeldReconnectOfAClientThatIsAhead(t *testing.T) {
 	old := e.open(s[2])
 	old.seen = messages.MakeZxid(epochOf(s[2])+5, 1)
 	c := e.reconnectAfterKill(s[2], s[0], old)
-	e.until("the member responds", func() bool { return c.ready || c.closed })
-	if c.ready {
+	e.until("the member responds", func() bool { return c.Answered() || c.closed })
+	if c.Answered() {
 		t.Error("a member has answered a client that has seen a later state")
 	}
 }
@@ -132,7 +132,7 @@ func TestGuardHandshakeIsHeldOnlyBriefly(t *testing.T) {
 		e.awaitLooking(s[0])
 		e.pass(time.Millisecond)
 		c := e.dial(s[0], sceneTimeout, nil)
-		if !e.within(limit, c.isClosed) || c.ready {
+		if !e.within(limit, c.isClosed) || c.Answered() {
 			t.Errorf("with a quorum: %v; the handshake was not refused within %v", quorum, limit)
 		}
 	}

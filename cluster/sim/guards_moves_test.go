@@ -147,7 +147,7 @@ func TestGuardSyncAcrossABrokenLinkExtendsTheSession(t *testing.T) {
 	e.kill(member)
 	e.pass(leaseEnd - e.now() - time.Millisecond)
 	last := e.dial(leader, sceneTimeout, c)
-	if !e.within(sceneTick, func() bool { return last.session == c.session }) {
+	if !e.within(sceneTick, func() bool { return last.ID == c.ID }) {
 		t.Error("the session has expired during its lease")
 	}
 }

@@ -180,7 +180,7 @@ func (r *heldRun) write(*server) {
 
 // reconnect continues the writer's session, if it has one.
 func (r *heldRun) reconnect(s *server) {
-	if r.writer.session != 0 {
+	if r.writer.ID != 0 {
 		r.connect(s, r.writer, func(c *sceneConn) {
 			r.writer = c
 			r.send(c.get("/n"), c.set("/n", "moved"))

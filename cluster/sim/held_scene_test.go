@@ -65,9 +65,9 @@ func newFarScene(seed uint64, tune ...func(*plan)) *farScene {
 	return e
 }
 
-func (c *sceneConn) connecting() bool { return !c.ready && !c.closed }
+func (c *sceneConn) connecting() bool { return !c.Answered() && !c.closed }
 
-func (c *sceneConn) usable() bool { return c.ready && !c.closed && c.session != 0 }
+func (c *sceneConn) usable() bool { return c.Answered() && !c.closed && c.ID != 0 }
 
 func (r *sceneCall) succeeded() bool { return r.answered && r.code == messages.ErrOK }
 
@@ -98,7 +98,7 @@ func (e *farScene) currentLeader() *server { return (&failover{World: e.World}).
 // connect opens a session, or continues that of former, and calls then, which may be nil, if the server grants it.
 func (e *farScene) connect(s *server, former *sceneConn, then func(*sceneConn)) *sceneConn {
 	if former != nil {
-		former.seen = max(former.seen, former.newest)
+		former.seen = max(former.seen, former.Zxid)
 	}
 	c := e.dial(s, sceneTimeout, former)
 	if former != nil {
@@ -112,7 +112,7 @@ func (e *farScene) connect(s *server, former *sceneConn, then func(*sceneConn)) 
 // newestSeen returns the highest zxid that any client has received.
 func (e *farScene) newestSeen() (z messages.Zxid) {
 	for _, c := range e.dialed {
-		z = max(z, c.newest)
+		z = max(z, c.Zxid)
 	}
 	return z
 }

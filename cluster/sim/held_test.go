@@ -229,7 +229,7 @@ func (s heldScenario) recover(r *heldRun) {
 		return !slices.ContainsFunc(r.calls, func(c *sceneCall) bool { return !c.ended() }) &&
 			!slices.ContainsFunc(r.dialed, (*sceneConn).connecting)
 	})
-	if at := r.currentLeader(); at != nil && r.writer.session != 0 {
+	if at := r.currentLeader(); at != nil && r.writer.ID != 0 {
 		var read *sceneCall
 		c := r.connect(at, r.writer, func(c *sceneConn) { read = c.sync() })
 		r.expect("the writer has reconnected", sceneSync, func() bool { return c.closed || (read != nil && read.ended()) })

@@ -51,7 +51,7 @@ func TestGuardHealthyLeaderHoldsNoSession(t *testing.T) {
 		e := newScene(t, voters, leaseTiming, longLeaderTimeout, func(p *plan) { p.observers = 1 })
 		c := e.dial(e.begin()[voters-1], 2*leaseTick, nil).granted()
 		for range 5 {
-			e.pass(c.timeout - leaseTick/10)
+			e.pass(c.Timeout - leaseTick/10)
 			for range 5 {
 				began := e.now()
 				c.get("/").succeeds()
@@ -86,11 +86,11 @@ func TestGuardOutageExpiresNoSession(t *testing.T) {
 				var conns []*sceneConn
 				for _, s := range e.begin() {
 					c := e.dial(s, 2*leaseTick, nil).granted()
-					c.pingEvery(c.timeout / 3)
+					c.pingEvery(c.Timeout / 3)
 					conns = append(conns, c)
 				}
 				e.cutAllLinks(length)
-				e.pass(conns[0].timeout * 9 / 10)
+				e.pass(conns[0].Timeout * 9 / 10)
 				for _, c := range conns {
 					c.moveTo(c.s).get("/").succeeds()
 				}
@@ -110,7 +110,7 @@ func TestGuardFirstHeartbeatConfirmsNoSession(t *testing.T) {
 			e.awaitLeader(s[2], s[1])
 			e.pass(leaseSync)
 			c := e.dial(s[2], 2*leaseTick, nil).granted()
-			e.clock.After(idle, func() { c.pingEvery(c.timeout / 10) })
+			e.clock.After(idle, func() { c.pingEvery(c.Timeout / 10) })
 			began := e.now()
 			e.silence(s[2])
 			s[1].kill("is killed")

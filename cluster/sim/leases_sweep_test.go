@@ -38,7 +38,7 @@ func (e *scene) liveClients(members ...*server) (conns []*sceneConn) {
 
 func (c *sceneConn) expired() bool {
 	return slices.ContainsFunc(c.e.history.entries, func(e entry) bool {
-		return e.header.Op == messages.OpCloseSession && e.header.Session == c.session
+		return e.header.Op == messages.OpCloseSession && e.header.Session == c.ID
 	})
 }
 
@@ -47,15 +47,15 @@ func (c *sceneConn) expired() bool {
 func (c *sceneConn) dieAfter(wait, extra time.Duration) (checked func() bool) {
 	e, done := c.e, false
 	e.clock.After(wait, c.ping)
-	e.clock.After(c.timeout-time.Millisecond, func() {
+	e.clock.After(c.Timeout-time.Millisecond, func() {
 		if c.expired() {
-			e.t.Errorf("a session of %v at %s has expired early", c.timeout, c.s.name)
+			e.t.Errorf("a session of %v at %s has expired early", c.Timeout, c.s.name)
 		}
 	})
-	e.clock.After(wait+c.timeout+c.timeout/32+shippedTick+extra, func() {
+	e.clock.After(wait+c.Timeout+c.Timeout/32+shippedTick+extra, func() {
 		done = true
 		if !c.expired() {
-			e.t.Errorf("a dead session of %v at %s has outlasted its limit", c.timeout, c.s.name)
+			e.t.Errorf("a dead session of %v at %s has outlasted its limit", c.Timeout, c.s.name)
 		}
 	})
 	return func() bool { return done }
@@ -120,8 +120,8 @@ func (o outages) play(t *testing.T) {
 		length += 700 * time.Millisecond // until the election link has been dialed again
 	}
 	for _, c := range live {
-		if length < c.timeout/2 && !c.get("/").wait().answered {
-			t.Errorf("%s has disconnected a session of %v", c.s.name, c.timeout)
+		if length < c.Timeout/2 && !c.get("/").wait().answered {
+			t.Errorf("%s has disconnected a session of %v", c.s.name, c.Timeout)
 		}
 	}
 	e.expectNoViolation("F5")
@@ -168,7 +168,7 @@ func TestGuardBulkWriteDisconnectsNoClient(t *testing.T) {
 				e.pass(time.Second)
 				for i := 0; i < len(live); i += 3 {
 					if read := live[i].get("/"); !e.within(10*time.Millisecond, read.ended) {
-						t.Fatalf("a read of a session of %v has to wait", live[i].timeout)
+						t.Fatalf("a read of a session of %v has to wait", live[i].Timeout)
 					}
 				}
 			}
@@ -241,8 +241,8 @@ func TestGuardRarePingsKeepTheConnection(t *testing.T) {
 		s := e.begin()
 		for _, percent := range []time.Duration{33, 65, 97} {
 			c := e.dial(s[0], 2*shippedTick, nil).granted()
-			c.pingEvery(c.timeout * percent / 100)
-			e.pass(5 * c.timeout)
+			c.pingEvery(c.Timeout * percent / 100)
+			e.pass(5 * c.Timeout)
 			if !c.get("/").wait().answered {
 				t.Errorf("%s: a client that pings after %d%% of its timeout is disconnected", name, percent)
 			}
@@ -254,7 +254,7 @@ func TestGuardPanicOfATrackerLosesNoTouch(t *testing.T) {
 	e := newScene(t, 3, shippedTiming)
 	s := e.begin()
 	c := e.open(s[0])
-	e.pass(c.timeout / 3)
+	e.pass(c.Timeout / 3)
 	e.hooks = append(e.hooks, func(_ *recorder, ctx actor.Context) bool {
 		if _, isTouch := ctx.Message().(*messages.Touch); isTouch && !e.panics {
 			e.panics = true
@@ -263,7 +263,7 @@ func TestGuardPanicOfATrackerLosesNoTouch(t *testing.T) {
 		return false
 	})
 	c.ping()
-	if e.within(c.timeout, c.expired) || !e.panics {
+	if e.within(c.Timeout, c.expired) || !e.panics {
 		t.Errorf("the session has expired: %v; the tracker has panicked: %v", c.expired(), e.panics)
 	}
 }

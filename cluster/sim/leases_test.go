@@ -113,7 +113,7 @@ func playShortFault(t *testing.T, seed uint64, leaderTimeout time.Duration) (dis
 	for _, member := range s {
 		for _, ticks := range []time.Duration{2, 5, 15} {
 			c := e.dial(member, ticks*leaseTick, nil).granted()
-			c.pingEvery(c.timeout / pick[time.Duration](r, 3, 10))
+			c.pingEvery(c.Timeout / pick[time.Duration](r, 3, 10))
 			conns = append(conns, c)
 		}
 	}
@@ -128,8 +128,8 @@ func playShortFault(t *testing.T, seed uint64, leaderTimeout time.Duration) (dis
 	})
 	t.Logf("%s for %v, failover.leaderTimeout=%v", fault.name, length, leaderTimeout)
 	for _, c := range conns {
-		if length < c.timeout/2 && !c.get("/").wait().answered {
-			disconnected = append(disconnected, fmt.Sprintf("%v at %s", c.timeout, c.s.name))
+		if length < c.Timeout/2 && !c.get("/").wait().answered {
+			disconnected = append(disconnected, fmt.Sprintf("%v at %s", c.Timeout, c.s.name))
 		}
 	}
 	for _, v := range e.violations("F5") {
@@ -162,7 +162,7 @@ func TestGuardExpiredSessionGetsNoPing(t *testing.T) {
 				})
 				s := e.begin()
 				late := e.dial(s[0], 8*leaseTick, nil).granted()
-				e.pass(late.timeout - leaseTick/4)
+				e.pass(late.Timeout - leaseTick/4)
 				e.dial(s[0], 2*leaseTick, nil).granted().pingEvery(leaseTick / 5)
 				repair := fault.start(e, s[2], s[:2])
 				late.pingEvery(leaseTick / 5)
@@ -199,9 +199,9 @@ func TestGuardRaisedTimeoutOutlastsTheLeader(t *testing.T) {
 			next := first.moveTo(s[c.member])
 			next.create("/a").succeeds()
 			e.kill(s[2])
-			e.pass(2 * first.timeout)
+			e.pass(2 * first.Timeout)
 			if found := e.violations("G5"); (len(found) > 0) != c.planted || !next.closed {
-				t.Errorf("granted %v; closed: %v; violations: %v", next.timeout, next.closed, found)
+				t.Errorf("granted %v; closed: %v; violations: %v", next.Timeout, next.closed, found)
 			}
 		})
 	}
@@ -213,8 +213,8 @@ func TestGuardReconnectGetsAtMostTheStoredTimeout(t *testing.T) {
 	for _, from := range s {
 		for _, to := range s {
 			first := e.dial(from, 6*sceneTick, nil).granted()
-			if got := first.moveTo(to).timeout; got != first.timeout {
-				t.Errorf("from %s to %s: granted %v, but the next leader knows %v", from.name, to.name, got, first.timeout)
+			if got := first.moveTo(to).Timeout; got != first.Timeout {
+				t.Errorf("from %s to %s: granted %v, but the next leader knows %v", from.name, to.name, got, first.Timeout)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 // watches are the paths that a client sets watches on again when it reconnects. They need not be exact, because the model computes the
@@ -62,5 +63,5 @@ func (v *visit) rearm() {
 	}
 	v.watches, c.prev = old.watches.clone(), old // until the server has replied
 	c.w.trace.say(c.name, "restores its watches at %s: %+v", v.s.name, r)
-	v.write(frameOf(r.Append(jute.AppendRequestHeader(nil, h), h.Op)))
+	v.write(jutetest.Request(h.Xid, h.Op, r.Append(nil, h.Op)))
 }

@@ -51,7 +51,8 @@
 //	DNS: Set, Hang, Fail, Slow     Options.DNS                 not supported
 //
 // Kill also discards unsynced data if the data is in memory. For a process, only [Ensemble.CutPower] does. After a failed test, the data of
-// such a process is in the image data.ext4 in its directory. A [Proxy] injects faults between a client and any server.
+// such a process is in the image data.ext4 in its directory. A [Proxy] injects faults between a client and any server, and
+// [NewFrameProxy] lets a test change or drop single frames. A [Wire] is a client that sends only the test's own frames.
 //
 // [Member.Freeze] and [Member.CutOff] combine these faults into the failure of a machine, and its return.
 package servertest

@@ -162,7 +162,7 @@ func (n *loopback) proxy(from *Member, address string) (p *Proxy, err error) {
 	}
 	n.update(func() {
 		if p = n.proxies[r]; p == nil {
-			if p, err = newProxy(address, n.resolver); err == nil {
+			if p, err = newProxy(address, n.resolver, nil); err == nil {
 				n.proxies[r] = p
 			}
 		}

@@ -1,6 +1,9 @@
 package servertest
 
 import (
+	"bufio"
+	"bytes"
+	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -10,9 +13,10 @@ import (
 
 // Proxy forwards TCP connections to a server and injects faults into them. Its methods may be called on any goroutine.
 type Proxy struct {
-	listener net.Listener
-	target   string
-	dialer   net.Dialer
+	listener  net.Listener
+	target    string
+	dialer    net.Dialer
+	intercept func(*ProxyConn) Hooks // nil if the proxy does not decode frames
 
 	requests, replies gate
 	delay             atomic.Int64 // in nanoseconds
@@ -27,20 +31,15 @@ type Proxy struct {
 // NewProxy starts a proxy for the host:port address target. It stops when the test ends.
 func NewProxy(t testing.TB, target string) *Proxy {
 	t.Helper()
-	p, err := newProxy(target, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(p.close)
-	return p
+	return NewFrameProxy(t, target, nil)
 }
 
-func newProxy(target string, resolver *net.Resolver) (*Proxy, error) {
+func newProxy(target string, resolver *net.Resolver, intercept func(*ProxyConn) Hooks) (*Proxy, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	p := &Proxy{listener: listener, target: target, dialer: net.Dialer{Resolver: resolver}, open: map[net.Conn]bool{}}
+	p := &Proxy{listener: listener, target: target, dialer: net.Dialer{Resolver: resolver}, intercept: intercept, open: map[net.Conn]bool{}}
 	go func() {
 		for {
 			conn, err := listener.Accept()
@@ -118,18 +117,34 @@ func (p *Proxy) serve(near net.Conn) {
 	p.open[near], p.open[far] = true, true
 	p.mu.Unlock()
 
-	var both sync.WaitGroup
-	both.Go(func() { p.forward(far, near, &p.requests) })
-	both.Go(func() { p.forward(near, far, &p.replies) })
-	both.Wait()
+	if requests := bufio.NewReader(near); p.intercept != nil && isClientProtocol(requests) {
+		p.forwardFrames(near, far, requests)
+	} else {
+		var both sync.WaitGroup
+		both.Go(func() { p.forward(far, requests, &p.requests) })
+		both.Go(func() { p.forward(near, far, &p.replies) })
+		both.Wait()
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.open, near)
 	delete(p.open, far)
 }
 
-// forward copies one direction. The end of the stream is delayed and held like data.
-func (p *Proxy) forward(to, from net.Conn, direction *gate) {
+// forward copies one direction, and then closes the destination.
+func (p *Proxy) forward(to net.Conn, from io.Reader, direction *gate) {
+	buf := make([]byte, 32<<10)
+	read := func() ([]byte, error) {
+		size, err := from.Read(buf)
+		return bytes.Clone(buf[:size]), err
+	}
+	// Only the opposite direction may report that the destination has closed, because that direction may be held.
+	p.pump(read, direction, func(data []byte) { _, _ = to.Write(data) })
+	_ = to.Close()
+}
+
+// pump passes the results of read to write until read fails. The end of the stream is delayed and held like data.
+func (p *Proxy) pump(read func() ([]byte, error), direction *gate, write func([]byte)) {
 	type chunk struct {
 		data []byte
 		due  time.Time
@@ -137,10 +152,9 @@ func (p *Proxy) forward(to, from net.Conn, direction *gate) {
 	chunks := make(chan chunk, 64) // reading continues during a delay, so that the delays of consecutive chunks overlap
 	go func() {
 		defer close(chunks)
-		buf := make([]byte, 32<<10)
 		for {
-			size, err := from.Read(buf)
-			chunks <- chunk{append([]byte(nil), buf[:size]...), time.Now().Add(time.Duration(p.delay.Load()))}
+			data, err := read()
+			chunks <- chunk{data, time.Now().Add(time.Duration(p.delay.Load()))}
 			if err != nil {
 				return
 			}
@@ -149,11 +163,12 @@ func (p *Proxy) forward(to, from net.Conn, direction *gate) {
 	for c := range chunks {
 		time.Sleep(time.Until(c.due))
 		direction.pass()
-		if direction == &p.requests && len(c.data) > 0 && p.cutAtRequest.Swap(false) {
+		if len(c.data) == 0 {
+			continue
+		}
+		if direction == &p.requests && p.cutAtRequest.Swap(false) {
 			p.Cut()
 		}
-		// Only the opposite direction may report that the destination has closed, because that direction may be held.
-		_, _ = to.Write(c.data)
+		write(c.data)
 	}
-	_ = to.Close()
 }

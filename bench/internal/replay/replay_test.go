@@ -131,23 +131,9 @@ func TestConcurrentSessionsReplayWithoutDifferences(t *testing.T) {
 
 // tamper starts a proxy that passes each frame from the server through change, which returns nil to drop it.
 func tamper(t *testing.T, upstream string, change func(frame []byte) []byte) string {
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))
-	t.Cleanup(func() { _ = listener.Close() })
-	go func() {
-		for near, err := listener.Accept(); err == nil; near, err = listener.Accept() {
-			far := must(net.Dial("tcp", upstream))
-			go func() { _, _ = io.Copy(far, near); _ = far.Close() }()
-			go func() {
-				for frame, err := wire.ReadFrame(far, nil); err == nil; frame, err = wire.ReadFrame(far, nil) {
-					if frame = change(frame); frame != nil {
-						_, _ = near.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...))
-					}
-				}
-				_ = near.Close()
-			}()
-		}
-	}()
-	return listener.Addr().String()
+	return servertest.NewFrameProxy(t, upstream, func(*servertest.ProxyConn) servertest.Hooks {
+		return servertest.Hooks{Reply: func(f servertest.Frame) []byte { return change(f.Body) }}
+	}).Address()
 }
 
 func TestAServerThatAnswersDifferentlyIsCaught(t *testing.T) {

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -21,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// fault is what a faultProxy does with one request.
+// fault is what the proxy does with one request.
 type fault int
 
 const (
@@ -37,7 +35,7 @@ const (
 
 const (
 	opHandshake = messages.OpCode(-1000)
-	// faultTimeout is the session timeout by which a faultProxy tells the sessions of the phases from those of setup and cleanup.
+	// faultTimeout is the session timeout by which the proxy tells the sessions of the phases from those of setup and cleanup.
 	faultTimeout = 39 * time.Second
 )
 
@@ -49,103 +47,94 @@ var errNoResult = errors.New("no phase has a result")
 // hasResult reports whether a run got past its setup, to which a short timeout also applies.
 func hasResult(r *Report) bool { return r != nil && len(r.Results) > 0 }
 
-// faultProxy forwards one request per connection at a time. choose is never called concurrently.
-type faultProxy struct {
-	target  string
-	running sync.WaitGroup
-	mu      sync.Mutex
-	choose  func(messages.OpCode) fault
-}
-
+// withFaults puts a proxy before the server that forwards one request per connection at a time. choose is never called concurrently.
 func withFaults(t *testing.T, cfg load.Config, choose func(messages.OpCode) fault) load.Config {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	var mu sync.Mutex
+	serialized := func(op messages.OpCode) fault {
+		mu.Lock()
+		defer mu.Unlock()
+		return choose(op)
 	}
-	p := &faultProxy{target: cfg.Servers[0], choose: choose}
-	t.Cleanup(func() { _ = listener.Close(); p.running.Wait() })
-	p.running.Go(func() {
-		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			p.running.Go(func() { p.serve(conn) })
-		}
+	p := servertest.NewFrameProxy(t, cfg.Servers[0], func(conn *servertest.ProxyConn) servertest.Hooks {
+		c := &faultyConn{ProxyConn: conn, choose: serialized, turn: make(chan struct{}, 1), faults: make(chan fault, 1)}
+		return servertest.Hooks{Request: c.request, Reply: c.reply}
 	})
-	cfg.Servers, cfg.SessionTimeout = []string{listener.Addr().String()}, faultTimeout
+	cfg.Servers = []string{p.Address()}
+	cfg.SessionTimeout = faultTimeout
 	return cfg
 }
 
-func writeFrame(conn net.Conn, body []byte) {
-	_, _ = conn.Write(append(be.AppendUint32(nil, uint32(len(body))), body...))
+// faultyConn is one connection through the proxy.
+type faultyConn struct {
+	*servertest.ProxyConn
+	choose func(messages.OpCode) fault
+	turn   chan struct{} // full while a request has no reply
+	faults chan fault    // of that request
+
+	affected, hung bool // belong to request
+	eventsMuted    bool // belongs to reply
 }
 
-func (p *faultProxy) serve(near net.Conn) {
-	defer func() { _ = near.Close() }()
-	far, err := net.Dial("tcp", p.target)
-	if err != nil {
-		return
+func (c *faultyConn) request(frame servertest.Frame) []byte {
+	if c.hung {
+		return nil
 	}
-	defer func() { _ = far.Close() }()
-	faults, answered := make(chan fault, 1), make(chan bool, 1)
-	p.running.Go(func() { forwardReplies(near, far, faults, answered) })
-	for first, affected := true, false; ; first = false {
-		body, err := wire.ReadFrame(near, nil)
-		if err != nil {
-			return
-		}
-		op, f := messages.OpCode(statInt(body, 4)), pass
-		if first {
-			op, affected = opHandshake, int64(statInt(body, 12)) == faultTimeout.Milliseconds()
-		}
-		if affected && op != messages.OpAuth && op != messages.OpPing {
-			p.mu.Lock()
-			f = p.choose(op)
-			p.mu.Unlock()
-		}
-		switch f {
-		case loseRequest:
-			return
-		case hang:
-			_, _ = io.Copy(io.Discard, near)
-			return
-		case expire:
-			body = be.AppendUint32(body[:4], uint32(wire.OpClose.Code()))
-		case refuse, pretend: // the reply to a harmless request provides the header
-			body = append(wire.AppendString(be.AppendUint32(body[:4], uint32(messages.OpExists)), "/"), 0)
-		default:
-		}
-		faults <- f
-		writeFrame(far, body)
-		if !<-answered {
-			return
-		}
+	select {
+	case c.turn <- struct{}{}:
+	case <-c.RepliesEnded():
+		return nil
 	}
+	body := frame.Body
+	op := messages.OpCode(statInt(body, 4))
+	if frame.Handshake {
+		op = opHandshake
+		c.affected = int64(statInt(body, 12)) == faultTimeout.Milliseconds()
+	}
+	f := pass
+	if c.affected && op != messages.OpAuth && op != messages.OpPing {
+		f = c.choose(op)
+	}
+	switch f {
+	case loseRequest:
+		c.Close()
+		return nil
+	case hang:
+		c.hung = true
+		return nil
+	case expire:
+		body = be.AppendUint32(body[:4], uint32(wire.OpClose.Code()))
+	case refuse, pretend: // the reply to a harmless request provides the header
+		body = append(wire.AppendString(be.AppendUint32(body[:4], uint32(messages.OpExists)), "/"), 0)
+	default:
+	}
+	c.faults <- f
+	return body
 }
 
-func forwardReplies(near, far net.Conn, faults <-chan fault, answered chan<- bool) {
-	defer close(answered)
-	defer func() { _ = near.Close() }()
-	muted := false
-	for body, err := wire.ReadFrame(far, nil); err == nil; body, err = wire.ReadFrame(far, nil) {
-		if statInt(body, 0) == wire.XidWatch {
-			if !muted {
-				writeFrame(near, body)
-			}
-			continue
+func (c *faultyConn) reply(frame servertest.Frame) []byte {
+	body := frame.Body
+	if statInt(body, 0) == wire.XidWatch {
+		if c.eventsMuted {
+			return nil
 		}
-		switch <-faults {
-		case loseReply, expire:
-			return
-		case refuse:
-			body = be.AppendUint32(body[:wire.ReplyHeaderBytes-4], 1<<32-127)
-		case mute:
-			muted = true
-		case pretend:
-			body = body[:wire.ReplyHeaderBytes]
-		default:
-		}
-		writeFrame(near, body)
-		answered <- true
+		return body
 	}
+	switch <-c.faults {
+	case loseReply, expire:
+		c.Close()
+		return nil
+	case refuse:
+		body = be.AppendUint32(body[:wire.ReplyHeaderBytes-4], 1<<32-127)
+	case mute:
+		c.eventsMuted = true
+	case pretend:
+		body = body[:wire.ReplyHeaderBytes]
+	default:
+	}
+	c.Reply(body) // before the next request can close the connection
+	<-c.turn
+	return nil
 }
 
 // inTurn applies the faults to the first requests of one kind.

@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -72,39 +70,14 @@ func counts(report *Report) map[string]int64 {
 // startProxy forwards connections and passes each frame from the server, except the handshake, through change. A nil result drops it.
 func startProxy(t *testing.T, cfg load.Config, change func(xid int32, body []byte) []byte) load.Config {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	reply := func(f servertest.Frame) []byte {
+		if f.Handshake {
+			return f.Body
+		}
+		return change(int32(be.Uint32(f.Body)), f.Body)
 	}
-	var running sync.WaitGroup
-	t.Cleanup(func() { _ = listener.Close(); running.Wait() })
-	target := cfg.Servers[0]
-	forward := func(from net.Conn) {
-		defer func() { _ = from.Close() }()
-		to, err := net.Dial("tcp", target)
-		if err != nil {
-			return
-		}
-		running.Go(func() { _, _ = io.Copy(to, from); _ = to.Close() })
-		for first := true; ; first = false {
-			body, err := wire.ReadFrame(to, nil)
-			if err != nil {
-				return
-			}
-			if !first {
-				body = change(int32(be.Uint32(body)), body)
-			}
-			if body != nil {
-				_, _ = from.Write(append(be.AppendUint32(nil, uint32(len(body))), body...))
-			}
-		}
-	}
-	running.Go(func() {
-		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			running.Go(func() { forward(conn) })
-		}
-	})
-	cfg.Servers = []string{listener.Addr().String()}
+	p := servertest.NewFrameProxy(t, cfg.Servers[0], func(*servertest.ProxyConn) servertest.Hooks { return servertest.Hooks{Reply: reply} })
+	cfg.Servers = []string{p.Address()}
 	return cfg
 }
 

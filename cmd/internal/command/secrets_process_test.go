@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,6 +24,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -166,17 +168,12 @@ func sendSecrets(t *testing.T, s *secrets, address string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		frame := func(xid int32, op messages.OpCode, body []byte) []byte {
-			b, start := jute.BeginFrame(nil)
-			b = jute.AppendRequestHeader(b, jute.RequestHeader{Xid: xid, Op: op})
-			return jute.EndFrame(append(b, body...), start)
-		}
-		b, start := jute.BeginFrame(nil)
-		b = jute.EndFrame(append(b, make([]byte, 4+8+4+8+4)...), start) // a ConnectRequest for a new session
-		packet := jute.AppendBuffer(jute.AppendString(jute.AppendInt(nil, 0), auth[0]), []byte(auth[1]))
-		b = append(b, frame(-4, messages.OpAuth, packet)...)
-		b = append(b, frame(1, messages.OpSASL, jute.AppendBuffer(nil, []byte(`username="ann",`+s.new("a SASL token"))))...)
-		b = append(b, frame(2, messages.OpCode(4711), []byte(s.new("an unknown operation")))...)
+		b := slices.Concat(
+			jutetest.Frame(new(jutetest.NewSessionRequest(0)).Append(nil)),
+			jutetest.Auth(auth[0], auth[1]),
+			jutetest.Request(1, messages.OpSASL, jute.AppendBuffer(nil, []byte(`username="ann",`+s.new("a SASL token")))),
+			jutetest.Request(2, messages.OpCode(4711), []byte(s.new("an unknown operation"))),
+		)
 		if _, err := c.Write(b); err != nil {
 			t.Fatal(err)
 		}

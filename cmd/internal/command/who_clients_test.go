@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature/clients"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -90,18 +91,10 @@ func TestWhoRecognizesAClientThatDoesNotRead(t *testing.T) {
 	if _, err := m.Connect().Create(t.Context(), "/large", make([]byte, 500_000), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	conn, err := net.Dial("tcp", m.Address())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	frames, start := jute.BeginFrame(nil)
-	frames = jute.AppendLong(jute.AppendInt(jute.AppendLong(jute.AppendInt(frames, 0), 0), int32(servertest.Timeout.Milliseconds())), 0)
-	frames = jute.EndFrame(jute.AppendBuffer(frames, make([]byte, messages.PasswordLength)), start)
+	conn := servertest.SessionWire(t, m.Address(), servertest.Timeout)
+	var frames []byte
 	for xid := range int32(200) {
-		frames, start = jute.BeginFrame(frames)
-		frames = jute.AppendInt(jute.AppendInt(frames, xid+1), int32(messages.OpGetData))
-		frames = jute.EndFrame(jute.AppendBool(jute.AppendString(frames, "/large"), false), start)
+		frames = append(frames, jutetest.Request(xid+1, messages.OpGetData, (&jute.PathWatch{Path: []byte("/large")}).Append(nil))...)
 	}
 	if _, err := conn.Write(frames); err != nil {
 		t.Fatal(err)
@@ -121,10 +114,8 @@ func TestWhoRecognizesAClientThatDoesNotRead(t *testing.T) {
 	if out := await("(unread replies)", "top", "-by", "waiting"); strings.Count(out, "(unread replies)") != 1 {
 		t.Errorf("a client that reads has the note too:\n%s", out)
 	}
-	ping, start := jute.BeginFrame(nil)
-	ping = jute.EndFrame(jute.AppendInt(jute.AppendInt(ping, -2), int32(messages.OpPing)), start)
 	servertest.Await(t, "a late ping is answered", func() error {
-		_, _ = conn.Write(ping)
+		conn.Send(jutetest.Ping())
 		var s clients.Session
 		err := json.Unmarshal([]byte(m.HTTP("GET", "/sessions/"+id, "").Body), &s)
 		if err != nil || s.LastOp != "ping" || s.UnreadMs-(time.Now().UnixMilli()-s.LastMs) < 5500 {

@@ -76,7 +76,7 @@ var (
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
 		"cluster/guarantees", "persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest",
 		"server/client/clienttest", "server/servertest", "persistence/bucket/buckettest", "server/tests/modeltest", "cmd/internal/cmdtest",
-		testInput)
+		"messages/jute/jutetest", testInput)
 )
 
 // filesOf returns globs of the Go files that lie in the packages themselves, not in packages below them.

@@ -99,7 +99,7 @@ func runReconnector(ctx context.Context, a actor) {
 			return
 		}
 		reply, err := r.Do(ctx, modeltest.Request(messages.OpGetData, &jute.PathWatch{Path: []byte(path), Watch: r.rng.IntN(2) == 0}))
-		if err == nil && bytes.HasPrefix(jute.DecodeDataReply(&reply.Body).Data, value) {
+		if err == nil && bytes.HasPrefix(jute.DecodeDataReply(reply.Decoder()).Data, value) {
 			r.c.interrupted.Add(1)
 		}
 	}

@@ -235,27 +235,27 @@ func TestWhoAmIAndEphemerals(t *testing.T) {
 func TestSessionIsReattached(t *testing.T) {
 	t.Parallel()
 	address := servertest.Standalone(t).Address()
-	first := dialWire(t, address)
-	r, err := first.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))
+	first := servertest.DialWire(t, address)
+	r, err := first.Open(servertest.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
-	second := dialWire(t, address)
-	again, err := second.handshake(servertest.Timeout, r.Session, r.Password)
+	second := servertest.DialWire(t, address)
+	again, err := second.Handshake(servertest.Timeout, r.Session, r.Password)
 	if err != nil || again.Session != r.Session || !bytes.Equal(again.Password, r.Password) {
 		t.Fatalf("taken up: %+v %v", again, err)
 	}
-	first.mustEnd("a connection whose session was taken up")
-	second.mustServe("the connection that took it up")
+	first.MustEnd("a connection whose session was taken up")
+	second.MustServe("the connection that took it up")
 
-	thief := dialWire(t, address)
-	refused, err := thief.handshake(servertest.Timeout, r.Session, make([]byte, messages.PasswordLength))
+	thief := servertest.DialWire(t, address)
+	refused, err := thief.Handshake(servertest.Timeout, r.Session, make([]byte, messages.PasswordLength))
 	if err != nil || refused.Session != 0 || refused.Timeout != 0 {
 		t.Errorf("taken up with a wrong password: %+v %v", refused, err)
 	}
-	thief.mustEnd("a connection with a wrong password")
-	third := dialWire(t, address)
-	if again, err = third.handshake(servertest.Timeout, r.Session, r.Password); err != nil || again.Session != r.Session {
+	thief.MustEnd("a connection with a wrong password")
+	third := servertest.DialWire(t, address)
+	if again, err = third.Handshake(servertest.Timeout, r.Session, r.Password); err != nil || again.Session != r.Session {
 		t.Errorf("taken up after an attempt with a wrong password: %+v %v", again, err)
 	}
 }

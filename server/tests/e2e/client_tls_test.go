@@ -57,10 +57,10 @@ func (s *secureServer) settings(by *issuer, name string) *tls.Config {
 }
 
 // dialSecure opens a TLS connection.
-func dialSecure(t *testing.T, address string, config *tls.Config) (*wire, error) {
-	w := dialWire(t, address)
+func dialSecure(t *testing.T, address string, config *tls.Config) (*servertest.Wire, error) {
+	w := servertest.DialWire(t, address)
 	c := tls.Client(w.Conn, config)
-	return &wire{Conn: c, t: t}, c.Handshake()
+	return &servertest.Wire{Conn: c, T: t}, c.Handshake()
 }
 
 func (s *secureServer) dial(address string, config *tls.Config) *client.Client {
@@ -99,7 +99,7 @@ func TestClientsOverTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.write([]byte("ruok"))
+		w.Send([]byte("ruok"))
 		if answer, err := io.ReadAll(w); string(answer) != "imok" || err != nil {
 			t.Errorf("ruok: %q, %v", answer, err)
 		}
@@ -130,15 +130,15 @@ func TestTLSPortAlone(t *testing.T) {
 	} {
 		w, err := dialSecure(t, address, c.config)
 		if err == nil { // with TLS 1.3, the client sees the rejection only on its first read
-			_, err = w.handshake(servertest.Timeout, 0, nil)
+			_, err = w.Handshake(servertest.Timeout, 0, nil)
 		}
 		if err == nil {
 			t.Errorf("a client was let in that the log should tell of: %s", c.says)
 		}
 		s.AwaitLog(c.says)
 	}
-	sessionless := dialWire(t, address)
-	if _, err := sessionless.handshake(servertest.Timeout, 0, nil); err == nil {
+	sessionless := servertest.DialWire(t, address)
+	if _, err := sessionless.Handshake(servertest.Timeout, 0, nil); err == nil {
 		t.Error("a client without TLS was let in")
 	}
 	s.AwaitLog("does not use TLS")
@@ -179,7 +179,7 @@ func TestTLSPortTakesRenewedFiles(t *testing.T) {
 		if err != nil {
 			return "", err
 		}
-		if _, err = w.handshake(servertest.Timeout, 0, nil); err != nil {
+		if _, err = w.Handshake(servertest.Timeout, 0, nil); err != nil {
 			return "", err
 		}
 		return w.Conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String(), nil
@@ -210,17 +210,17 @@ func TestStrangersGiveWay(t *testing.T) {
 	t.Parallel()
 	s := startSecure(t, "maxSessionlessCnxns=3", "netty.server.outstandingHandshake.limit=2")
 	port := s.Server().SecureClientAddress() // connections to one port are accepted in order
-	silent := []*wire{dialWire(t, port), dialWire(t, port), dialWire(t, port)}
+	silent := []*servertest.Wire{servertest.DialWire(t, port), servertest.DialWire(t, port), servertest.DialWire(t, port)}
 	works(t, s.dial(port, s.settings(s.by, "client")), "/x")
-	silent[0].mustEnd("the first of four that have said nothing")
+	silent[0].MustEnd("the first of four that have said nothing")
 
-	var half []*wire
+	var half []*servertest.Wire
 	for range 3 {
-		w := dialWire(t, port)
-		w.write([]byte{22, 3, 1, 1, 0, 1}) // the header of a 256-byte record, and its first byte
+		w := servertest.DialWire(t, port)
+		w.Send([]byte{22, 3, 1, 1, 0, 1}) // the header of a 256-byte record, and its first byte
 		half = append(half, w)
 	}
-	half[0].mustEnd("the first of three handshakes that wait")
+	half[0].MustEnd("the first of three handshakes that wait")
 	s.AwaitLog("outstandingHandshake.limit")
 	works(t, s.dial(port, s.settings(s.by, "client")), "/y")
 }
@@ -234,9 +234,9 @@ func TestFirstFrameIsShort(t *testing.T) {
 		"\x00\x01\x00\x00half":         "not a ConnectRequest",
 		"\x16\x03\x01\x02\x00\x01\x00": "uses TLS on a plaintext port",
 	} {
-		w := dialWire(t, s.Address())
-		w.write([]byte(first))
-		w.mustEnd(says)
+		w := servertest.DialWire(t, s.Address())
+		w.Send([]byte(first))
+		w.MustEnd(says)
 		s.AwaitLog(says)
 	}
 }

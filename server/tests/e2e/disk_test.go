@@ -9,7 +9,9 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -26,24 +28,19 @@ func TestDiskHangs(t *testing.T) {
 	if _, err := other.Create(ctx, "/n", []byte("old"), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	w := sessionWire(t, address, servertest.Timeout)
+	w := servertest.SessionWire(t, address, servertest.Timeout)
 	s.Disk().Hang()
-	w.write(requestFrame(1, messages.OpSetData, (&jute.SetDataRequest{Path: "/n", Data: []byte("new"), Version: -1}).Append(nil)))
+	w.Send(jutetest.Request(1, messages.OpSetData, (&jute.SetDataRequest{Path: "/n", Data: []byte("new"), Version: -1}).Append(nil)))
 	servertest.Eventually(t, "the fsync of a write hangs", s.Disk().Hung)
-	w.write(requestFrame(2, messages.OpGetData, (&jute.PathWatch{Path: []byte("/n")}).Append(nil)))
+	w.Send(jutetest.Request(2, messages.OpGetData, (&jute.PathWatch{Path: []byte("/n")}).Append(nil)))
 
-	ping := requestFrame(messages.XidPing, messages.OpPing, nil)
+	ping := jutetest.Ping()
 	pause := time.NewTicker(shortTimeout / 25)
 	defer pause.Stop()
 	for range 30 { // longer than the other session's timeout
-		w.write(ping)
-		frame, err := w.frame()
-		if err != nil {
-			t.Fatal(err)
-		}
-		d := jute.NewDecoder(frame)
-		if h := jute.DecodeReplyHeader(&d); h.Xid != messages.XidPing {
-			t.Fatalf("while the disk hangs %+v was answered", h)
+		w.Send(ping)
+		if r, err := w.Next(); err != nil || r.Xid != messages.XidPing {
+			t.Fatalf("while the disk hangs, the client received %+v, %v", r, err)
 		}
 		if data, _, err := other.Get(ctx, "/n"); err != nil || string(data) != "old" {
 			t.Fatalf("another client's read while the disk hangs: %q %v", data, err)
@@ -52,7 +49,7 @@ func TestDiskHangs(t *testing.T) {
 	}
 	s.Disk().Release()
 	for xid := int32(1); xid <= 2; xid++ {
-		if h, err := w.reply(xid); err != nil || h.Err != messages.ErrOK {
+		if h, err := w.Reply(xid); err != nil || h.Err != messages.ErrOK {
 			t.Errorf("request %d after the disk went on: %+v %v", xid, h, err)
 		}
 	}
@@ -67,14 +64,14 @@ func TestDiskHangs(t *testing.T) {
 // TestDiskFails: after a failed sync nobody hears of the write, and the server says why it can't go on.
 func TestDiskFails(t *testing.T) {
 	t.Parallel()
-	fsys := disk.NewFaultFS(disk.NewMemFS())
+	fsys := disktest.NewFaultFS(disk.NewMemFS())
 	s := standaloneOn(t, fsys)
 	c := s.Connect()
 	if _, err := c.Create(servertest.Context(t), "/n", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	broken := errors.New("the disk is broken")
-	fsys.Inject(disk.Fault{Op: disk.OpSync, Pattern: "*", Err: broken})
+	fsys.Inject(disktest.Fault{Op: disktest.OpSync, Pattern: "*", Err: broken})
 	call := c.Send(messages.OpSetData, &jute.SetDataRequest{Path: "/n", Data: []byte("x"), Version: -1})
 	if err := servertest.Receive(t, "the server's end", s.Server().Failed()); !errors.Is(err, broken) {
 		t.Errorf("the server failed with %v", err)

@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -27,10 +28,10 @@ var reachedElsewhere = map[messages.EndReason]string{
 }
 
 // openWire opens a session, and returns the response too.
-func openWire(t *testing.T, m *servertest.Member, timeout time.Duration) (*wire, jute.ConnectResponse) {
+func openWire(t *testing.T, m *servertest.Member, timeout time.Duration) (*servertest.Wire, jute.ConnectResponse) {
 	t.Helper()
-	w := dialWire(t, m.Address())
-	r, err := w.handshake(timeout, 0, make([]byte, messages.PasswordLength))
+	w := servertest.DialWire(t, m.Address())
+	r, err := w.Open(timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,20 +42,20 @@ func TestEveryReasonIsReached(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
 	const long = time.Minute
-	saslToken := func(token string) []byte { return requestFrame(1, messages.OpSASL, jute.AppendString(nil, token)) }
-	ping := requestFrame(messages.XidPing, messages.OpPing, nil)
+	saslToken := func(token string) []byte { return jutetest.Request(1, messages.OpSASL, jute.AppendString(nil, token)) }
+	ping := jutetest.Ping()
 	sends := func(frames ...[]byte) func(*testing.T, *servertest.Member) {
 		return func(t *testing.T, m *servertest.Member) {
 			w, _ := openWire(t, m, long)
 			for _, frame := range frames {
-				w.write(frame)
+				w.Send(frame)
 			}
 		}
 	}
 	resumes := func(password func(jute.ConnectResponse) []byte) func(*testing.T, *servertest.Member) {
 		return func(t *testing.T, m *servertest.Member) {
 			_, r := openWire(t, m, long)
-			_, _ = dialWire(t, m.Address()).handshake(long, r.Session, password(r))
+			_, _ = servertest.DialWire(t, m.Address()).Handshake(long, r.Session, password(r))
 		}
 	}
 	ends := func(t *testing.T, m *servertest.Member) {
@@ -67,27 +68,27 @@ func TestEveryReasonIsReached(t *testing.T) {
 		act  func(*testing.T, *servertest.Member)
 		log  string
 	}{
-		messages.EndClosed: {act: sends(requestFrame(1, messages.OpCloseSession, nil))},
+		messages.EndClosed: {act: sends(jutetest.Request(1, messages.OpCloseSession, nil))},
 		messages.EndExpired: {keys: []string{"tickTime=50", "minSessionTimeout=100"}, log: "session expired; for details",
 			act: func(t *testing.T, m *servertest.Member) { openWire(t, m, time.Millisecond) }},
 		messages.EndOperator:     {act: ends, log: "session was ended by an operator"},
 		messages.EndSessionEnded: {act: ends},
-		messages.EndDisconnected: {act: func(t *testing.T, m *servertest.Member) { _ = sessionWire(t, m.Address(), long).Close() }},
+		messages.EndDisconnected: {act: func(t *testing.T, m *servertest.Member) { _ = servertest.SessionWire(t, m.Address(), long).Close() }},
 		messages.EndNetwork: {act: func(t *testing.T, m *servertest.Member) {
-			c := sessionWire(t, m.Address(), long).Conn.(*net.TCPConn)
+			c := servertest.SessionWire(t, m.Address(), long).Conn.(*net.TCPConn)
 			_ = c.SetLinger(0) // the close resets the connection
 			_ = c.Close()
 		}},
 		messages.EndMoved:   {act: resumes(func(r jute.ConnectResponse) []byte { return r.Password })},
 		messages.EndRefused: {act: resumes(func(jute.ConnectResponse) []byte { return []byte("wrong") })},
 		messages.EndHandshakeTimeout: {keys: []string{"sessionlessCnxnTimeout=50"},
-			act: func(t *testing.T, m *servertest.Member) { dialWire(t, m.Address()) }},
+			act: func(t *testing.T, m *servertest.Member) { servertest.DialWire(t, m.Address()) }},
 		messages.EndLoginFailed:     {keys: logins, act: sends(saslToken(""), saslToken("username=ann")), log: "login_failed"},
 		messages.EndLoginMissing:    {keys: logins, act: sends(ping), log: "presented no login"},
 		messages.EndLoginUnfinished: {keys: logins, act: sends(saslToken(""), ping), log: "before its SASL login had finished"},
-		messages.EndProtocol:        {act: sends(saslToken(""), requestFrame(2, 9999, nil)), log: "this server has no SASL users"},
+		messages.EndProtocol:        {act: sends(saslToken(""), jutetest.Request(2, 9999, nil)), log: "this server has no SASL users"},
 		messages.EndLimit: {keys: []string{"largeRequestThreshold=10", "largeRequestMaxBytes=20"},
-			act: sends(requestFrame(1, messages.OpGetData, make([]byte, 100)))},
+			act: sends(jutetest.Request(1, messages.OpGetData, make([]byte, 100)))},
 		messages.EndCommand: {act: func(_ *testing.T, m *servertest.Member) { m.Word("ruok") }},
 	}
 	manual, err := os.ReadFile("../../../cmd/troupe/manual/troubleshooting.md")
@@ -126,7 +127,7 @@ func TestAMassExpiryIsLoggedInFewLines(t *testing.T) {
 	const sessions = 300
 	m := servertest.Standalone(t, "tickTime=100", "minSessionTimeout=1000", "maxClientCnxns=0")
 	for range sessions {
-		_ = sessionWire(t, m.Address(), time.Second).Close()
+		_ = servertest.SessionWire(t, m.Address(), time.Second).Close()
 	}
 	m.AwaitLog("too many to log")
 	servertest.Eventually(t, "all expiries are counted and remembered", func() bool {

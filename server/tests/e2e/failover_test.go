@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -137,8 +138,8 @@ func TestFailoverMinorityIsSilentAndDisconnects(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys("failover.holdClients=1000", "syncLimit=600")})
 	alone := e.Follower()
-	w := dialWire(t, alone.Address())
-	session, err := w.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))
+	w := servertest.DialWire(t, alone.Address())
+	session, err := w.Open(servertest.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,13 +148,13 @@ func TestFailoverMinorityIsSilentAndDisconnects(t *testing.T) {
 		m.Kill()
 	}
 	servertest.Eventually(t, "the member has lost its leader", func() bool { return lookings(alone) > before })
-	w.write(requestFrame(messages.XidPing, messages.OpPing, nil))
-	w.write(requestFrame(1, messages.OpExists, (&jute.PathWatch{Path: []byte("/")}).Append(nil)))
-	if frame, err := w.frame(); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
+	w.Send(jutetest.Ping())
+	w.Send(jutetest.Request(1, messages.OpExists, (&jute.PathWatch{Path: []byte("/")}).Append(nil)))
+	if frame, err := w.Frame(); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
 		t.Fatalf("the member without a leader sent %x, %v; want a closed connection", frame, err)
 	}
 	e.StartAll()
-	r, err := dialWire(t, others[0].Address()).handshake(servertest.Timeout, session.Session, session.Password)
+	r, err := servertest.DialWire(t, others[0].Address()).Handshake(servertest.Timeout, session.Session, session.Password)
 	if err != nil || r.Session != session.Session {
 		t.Errorf("session %v continues as %v: %v", session.Session, r.Session, err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -42,40 +43,40 @@ func checkFlood(t *testing.T, secure, compressed bool) {
 		"ssl.trustStore.location="+trustFile(s.Member), "keeper.compatible=true", number("globalOutstandingLimit=%d", limit))
 	s.Restart()
 
-	ping := requestFrame(messages.XidPing, messages.OpPing, nil)
-	write := requestFrame(1, messages.OpSetData, (&jute.SetDataRequest{Path: "/", Version: -1}).Append(nil))
+	ping := jutetest.Ping()
+	write := jutetest.Request(1, messages.OpSetData, (&jute.SetDataRequest{Path: "/", Version: -1}).Append(nil))
 	flood := slices.Concat(write, ping, bytes.Repeat(write, writes-1))
 	if compressed {
 		flood = compressedBlock(flood)
 	}
-	var busy []*wire
+	var busy []*servertest.Wire
 	for range flooders {
 		busy = append(busy, s.floodWire(secure, compressed))
 	}
-	quiet, reader := sessionWire(t, s.Address(), servertest.Timeout), s.Connect()
+	quiet := servertest.SessionWire(t, s.Address(), servertest.Timeout)
+	reader := s.Connect()
 
 	s.Disk().Hang()
 	defer s.Disk().Release()
 	for _, w := range busy {
-		w.write(flood)
+		w.Send(flood)
 		if _, err := w.Read(make([]byte, 1)); err != nil {
 			t.Fatalf("no reply to the ping in the flood: %v", err)
 		}
 		go func() { _, _ = io.Copy(io.Discard, w) }()
 	}
-	quiet.write(slices.Concat(write, ping))
-	if _, err := quiet.reply(messages.XidPing); err != nil {
+	quiet.Send(slices.Concat(write, ping))
+	if _, err := quiet.Reply(messages.XidPing); err != nil {
 		t.Fatalf("no reply to the quiet client's ping: %v", err)
 	}
 	s.Disk().Release()
 
-	frame, err := quiet.frame()
-	d := jute.NewDecoder(frame)
-	if h := jute.DecodeReplyHeader(&d); err != nil || h.Err != messages.ErrOK {
+	h, err := quiet.Next()
+	if err != nil || h.Err != messages.ErrOK {
 		t.Fatalf("the quiet client's write returns %v, %v", h.Err, err)
 	}
 	// Without replies, no connection can forward more than the limit.
-	if ahead := jute.DecodeStat(&d).Version - 1; ahead < flooders || ahead > flooders*limit {
+	if ahead := jute.DecodeStat(h.Decoder()).Version - 1; ahead < flooders || ahead > flooders*limit {
 		t.Errorf("the quiet client waits for %d transactions, want %d to %d", ahead, flooders, flooders*limit)
 	}
 	servertest.Eventually(t, "the whole flood is committed", func() bool {
@@ -85,7 +86,7 @@ func checkFlood(t *testing.T, secure, compressed bool) {
 }
 
 // floodWire returns a connection with a new session.
-func (s *secureServer) floodWire(secure, compressed bool) (w *wire) {
+func (s *secureServer) floodWire(secure, compressed bool) (w *servertest.Wire) {
 	s.t.Helper()
 	if secure {
 		config := s.settings(s.by, "client")
@@ -95,15 +96,14 @@ func (s *secureServer) floodWire(secure, compressed bool) (w *wire) {
 			s.t.Fatal(err)
 		}
 	} else {
-		w = dialWire(s.t, s.Address())
+		w = servertest.DialWire(s.t, s.Address())
 	}
 	r := jute.ConnectRequest{Timeout: int32(servertest.Timeout.Milliseconds()), Password: make([]byte, messages.PasswordLength)}
 	if compressed {
 		r.ProtocolVersion = 10
 	}
-	frame, start := jute.BeginFrame(nil)
-	w.write(jute.EndFrame(r.Append(frame), start))
-	if _, err := w.frame(); err != nil {
+	w.Send(jutetest.Frame(r.Append(nil)))
+	if _, err := w.Frame(); err != nil {
 		s.t.Fatalf("handshake: %v", err)
 	}
 	return w

@@ -1,11 +1,8 @@
 package e2e_test
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -13,7 +10,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
@@ -87,102 +83,6 @@ func writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// wire is a connection on which a test writes bytes of its own.
-type wire struct {
-	net.Conn
-	t testing.TB
-}
-
-func dialWire(t testing.TB, address string) *wire {
-	t.Helper()
-	c, err := net.Dial("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	if err := c.SetDeadline(time.Now().Add(servertest.Timeout)); err != nil {
-		t.Fatal(err)
-	}
-	return &wire{Conn: c, t: t}
-}
-
-// sessionWire is a wire with a session of its own on it.
-func sessionWire(t testing.TB, address string, timeout time.Duration) *wire {
-	t.Helper()
-	w := dialWire(t, address)
-	r, err := w.handshake(timeout, 0, make([]byte, messages.PasswordLength))
-	if err != nil || r.Session == 0 {
-		t.Fatalf("handshake: %+v, %v", r, err)
-	}
-	return w
-}
-
-// handshake asks for a session and returns the answer.
-func (w *wire) handshake(timeout time.Duration, id messages.SessionID, password []byte) (jute.ConnectResponse, error) {
-	r := jute.ConnectRequest{Timeout: int32(timeout.Milliseconds()), Session: id, Password: password, HasReadOnly: true}
-	frame, start := jute.BeginFrame(nil)
-	w.write(jute.EndFrame(r.Append(frame), start))
-	answer, err := w.frame()
-	if err != nil {
-		return jute.ConnectResponse{}, err
-	}
-	return jute.DecodeConnectResponse(answer)
-}
-
-// write doesn't mind that the server has closed the connection: what follows tells.
-func (w *wire) write(b []byte) { _, _ = w.Write(b) }
-
-// request makes the frame of a request; body is its record.
-func requestFrame(xid int32, op messages.OpCode, body []byte) []byte {
-	frame, start := jute.BeginFrame(nil)
-	frame = jute.AppendRequestHeader(frame, jute.RequestHeader{Xid: xid, Op: op})
-	return jute.EndFrame(append(frame, body...), start)
-}
-
-// frame reads one frame, without its length.
-func (w *wire) frame() ([]byte, error) {
-	var length [4]byte
-	if _, err := io.ReadFull(w, length[:]); err != nil {
-		return nil, err
-	}
-	frame := make([]byte, binary.BigEndian.Uint32(length[:]))
-	_, err := io.ReadFull(w, frame)
-	return frame, err
-}
-
-// reply reads frames up to the reply with this xid.
-func (w *wire) reply(xid int32) (jute.ReplyHeader, error) {
-	for {
-		frame, err := w.frame()
-		if err != nil {
-			return jute.ReplyHeader{}, err
-		}
-		d := jute.NewDecoder(frame)
-		h := jute.DecodeReplyHeader(&d)
-		if d.Err() != nil || h.Xid == xid {
-			return h, d.Err()
-		}
-	}
-}
-
-// mustEnd demands that the server closes the connection, whatever it says before.
-func (w *wire) mustEnd(why string) {
-	w.t.Helper()
-	_, err := io.Copy(io.Discard, w)
-	if errors.Is(err, os.ErrDeadlineExceeded) {
-		w.t.Errorf("%s: the server didn't close the connection within %v", why, servertest.Timeout)
-	}
-}
-
-// mustServe demands that a connection with a session is served.
-func (w *wire) mustServe(why string) {
-	w.t.Helper()
-	w.write(requestFrame(77, messages.OpExists, (&jute.PathWatch{Path: []byte("/")}).Append(nil)))
-	if h, err := w.reply(77); err != nil || h.Err != messages.ErrOK {
-		w.t.Errorf("%s: exists / was answered with %v, %v", why, h.Err, err)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -36,7 +37,7 @@ const idleSlack = 10 * time.Second
 
 // idler is a session that only pings. lastPing is when its last sign of life was sent.
 type idler struct {
-	*wire
+	*servertest.Wire
 	lastPing time.Time
 }
 
@@ -149,25 +150,25 @@ func openIdlers(t *testing.T, address string, n int) []*idler {
 }
 
 func openIdler(t *testing.T, address string, i int) *idler {
-	c := &idler{wire: dialWire(t, address), lastPing: time.Now()}
+	c := &idler{Wire: servertest.DialWire(t, address), lastPing: time.Now()}
 	_ = c.SetDeadline(time.Time{})
-	if r, err := c.handshake(*idleTimeout, 0, make([]byte, messages.PasswordLength)); err != nil || r.Session == 0 {
+	if r, err := c.Open(*idleTimeout); err != nil || r.Session == 0 {
 		t.Errorf("session %d: %+v %v", i, r, err)
 	}
 	create := jute.CreateRequest{Path: number("/idle/%d", i), ACL: messages.WorldACL(messages.PermAll), Flags: int32(client.Ephemeral)}
-	c.write(requestFrame(1, messages.OpCreate, create.Append(nil, messages.OpCreate)))
-	if h, err := c.reply(1); err != nil || h.Err != messages.ErrOK {
+	c.Send(jutetest.Request(1, messages.OpCreate, create.Append(nil, messages.OpCreate)))
+	if h, err := c.Reply(1); err != nil || h.Err != messages.ErrOK {
 		t.Errorf("session %d: its node: %v %v", i, h.Err, err)
 	}
 	return c
 }
 
 func pingAll(idlers []*idler) {
-	ping := requestFrame(messages.XidPing, messages.OpPing, nil)
+	ping := jutetest.Ping()
 	for _, c := range idlers {
 		if c != nil {
 			c.lastPing = time.Now()
-			c.write(ping)
+			c.Send(ping)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -15,18 +16,18 @@ import (
 func TestLargeWritesAmidReadsAndSnapshots(t *testing.T) {
 	const nodes = 3000
 	e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("snapCount=2")}).StartAll()
-	w := sessionWire(t, e.Follower().Address(), largeTimeout)
-	w.createAll(1, 0, func(int) string { return listedPath })
+	w := servertest.SessionWire(t, e.Follower().Address(), largeTimeout)
+	createAll(w, 1, 0, func(int) string { return listedPath })
 	ctx, stop := context.WithCancel(t.Context())
 	var reading sync.WaitGroup
 	defer reading.Wait()
 	defer stop()
 	for _, m := range e.Members {
-		r := sessionWire(t, m.Address(), largeTimeout)
-		read := requestFrame(1, messages.OpGetChildren, (&jute.PathWatch{Path: []byte("/"), Watch: true}).Append(nil))
+		r := servertest.SessionWire(t, m.Address(), largeTimeout)
+		read := jutetest.Request(1, messages.OpGetChildren, (&jute.PathWatch{Path: []byte("/"), Watch: true}).Append(nil))
 		reading.Go(func() {
 			for ctx.Err() == nil {
-				if err := r.roundTrip(read); err != nil {
+				if err := roundTrip(r, read); err != nil {
 					t.Error(err)
 					return
 				}
@@ -34,9 +35,9 @@ func TestLargeWritesAmidReadsAndSnapshots(t *testing.T) {
 		})
 	}
 	for range 3 { // each round fails unless the previous close has deleted all nodes
-		owner := sessionWire(t, e.Follower().Address(), largeTimeout)
+		owner := servertest.SessionWire(t, e.Follower().Address(), largeTimeout)
 		create := func(i int) jute.MultiOp { return createOp(childPath(listedPath, i), ephemeralFlag) }
-		mustSucceed(t, owner.roundTrip(multiFrame(messages.OpMulti, nodes, create)))
-		mustSucceed(t, owner.roundTrip(requestFrame(1, messages.OpCloseSession, nil)))
+		mustSucceed(t, roundTrip(owner, multiFrame(messages.OpMulti, nodes, create)))
+		mustSucceed(t, roundTrip(owner, jutetest.Request(1, messages.OpCloseSession, nil)))
 	}
 }

@@ -1,8 +1,6 @@
 package e2e_test
 
 import (
-	"encoding/binary"
-	"io"
 	"net"
 	"runtime"
 	"testing"
@@ -10,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -20,21 +19,21 @@ func TestConnectionLimits(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{"maxClientCnxns", "maxCnxns"} {
 		address := servertest.Standalone(t, key+"="+"3").Address()
-		var inside []*wire
+		var inside []*servertest.Wire
 		for range 3 {
-			inside = append(inside, sessionWire(t, address, servertest.Timeout))
+			inside = append(inside, servertest.SessionWire(t, address, servertest.Timeout))
 		}
-		dialWire(t, address).mustEnd("the fourth connection with " + key)
+		servertest.DialWire(t, address).MustEnd("the fourth connection with " + key)
 		for _, w := range inside {
-			w.mustServe("a connection within " + key)
+			w.MustServe("a connection within " + key)
 		}
 		if key == "maxClientCnxns" {
 			elsewhere(t, address)
 		}
 		_ = inside[0].Close()
 		servertest.Eventually(t, "room after a connection has gone", func() bool {
-			w := dialWire(t, address)
-			r, err := w.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))
+			w := servertest.DialWire(t, address)
+			r, err := w.Open(servertest.Timeout)
 			return err == nil && r.Session != 0
 		})
 	}
@@ -53,8 +52,8 @@ func elsewhere(t *testing.T, address string) {
 	if err := c.SetDeadline(time.Now().Add(servertest.Timeout)); err != nil {
 		t.Fatal(err)
 	}
-	w := &wire{Conn: c, t: t}
-	if r, err := w.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength)); err != nil || r.Session == 0 {
+	w := &servertest.Wire{Conn: c, T: t}
+	if r, err := w.Open(servertest.Timeout); err != nil || r.Session == 0 {
 		t.Errorf("a client from another address: %+v %v", r, err)
 	}
 }
@@ -71,7 +70,7 @@ func TestSlowReader(t *testing.T) {
 	if _, err := other.Create(servertest.Context(t), "/big", make([]byte, size), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	slow := sessionWire(t, address, 2*time.Minute)
+	slow := servertest.SessionWire(t, address, 2*time.Minute)
 	before := heapMB()
 	written := make(chan error, 1)
 	go func() { written <- pipelineReads(slow, requests) }()
@@ -90,20 +89,10 @@ func TestSlowReader(t *testing.T) {
 	if highest > mostMB {
 		t.Errorf("a client that doesn't read costs %d MB of memory", highest)
 	}
-	var length [4]byte
-	var frame []byte
 	for xid := int32(1); xid <= requests; xid++ {
 		progress()
-		if _, err := io.ReadFull(slow, length[:]); err != nil {
-			t.Fatalf("answer %d: %v", xid, err)
-		}
-		frame = append(frame[:0], make([]byte, binary.BigEndian.Uint32(length[:]))...)
-		if _, err := io.ReadFull(slow, frame); err != nil {
-			t.Fatalf("answer %d: %v", xid, err)
-		}
-		d := jute.NewDecoder(frame)
-		if h := jute.DecodeReplyHeader(&d); h.Xid != xid || h.Err != messages.ErrOK || len(frame) < size {
-			t.Fatalf("answer %d is %+v with %d bytes", xid, h, len(frame))
+		if r, err := slow.Next(); err != nil || r.Xid != xid || r.Err != messages.ErrOK || len(r.Body) < size {
+			t.Fatalf("reply %d is %+v with %d bytes: %v", xid, r.ReplyHeader, len(r.Body), err)
 		}
 	}
 	if err := servertest.Receive(t, "the last request", written); err != nil {
@@ -112,11 +101,11 @@ func TestSlowReader(t *testing.T) {
 	t.Logf("it cost %d MB", highest)
 }
 
-func pipelineReads(w *wire, requests int32) error {
+func pipelineReads(w *servertest.Wire, requests int32) error {
 	body := (&jute.PathWatch{Path: []byte("/big")}).Append(nil)
 	var batch []byte
 	for xid := int32(1); xid <= requests; xid++ {
-		batch = append(batch, requestFrame(xid, messages.OpGetData, body)...)
+		batch = append(batch, jutetest.Request(xid, messages.OpGetData, body)...)
 	}
 	_, err := w.Write(batch)
 	return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -45,21 +46,21 @@ func TestNonsenseEndsItsConnectionOnly(t *testing.T) {
 		"password too long":   unhex("0000001c 00000000 0000000000000000 00001770 0000000000000000 7fffffff"),
 		"password of length6": unhex("00000022 00000000 0000000000000000 00001770 0000000000000000 00000006 000000000000"),
 	} {
-		first := dialWire(t, address)
-		first.write(bytes)
+		first := servertest.DialWire(t, address)
+		first.Send(bytes)
 		if name == "an unknown word" || name == "password of length6" {
 			// The one is the length of a frame that never comes in full, the other opens a session as any other; what
 			// counts is that nobody else is harmed.
 			_ = first.Close()
 		} else {
-			first.mustEnd(name + " first")
+			first.MustEnd(name + " first")
 		}
 		if name == "http" || name == "no password" || strings.HasPrefix(name, "password") || name == "an unknown word" {
 			continue // nothing special later on
 		}
-		later := sessionWire(t, address, servertest.Timeout)
-		later.write(bytes)
-		later.mustEnd(name + " after the handshake")
+		later := servertest.SessionWire(t, address, servertest.Timeout)
+		later.Send(bytes)
+		later.MustEnd(name + " after the handshake")
 		if _, err := bystander.Exists(servertest.Context(t), "/"); err != nil {
 			t.Errorf("after %s another connection: %v", name, err)
 		}
@@ -71,7 +72,7 @@ func TestNonsenseEndsItsConnectionOnly(t *testing.T) {
 func TestTLSOnThePlainPort(t *testing.T) {
 	t.Parallel()
 	address := servertest.Standalone(t).Address()
-	conn := tls.Client(dialWire(t, address), &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // there is nobody to verify
+	conn := tls.Client(servertest.DialWire(t, address), &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // there is nobody to verify
 	err := conn.HandshakeContext(servertest.Context(t))
 	if err == nil || isTimeout(err) {
 		t.Errorf("a TLS handshake with a plain port: %v", err)
@@ -90,7 +91,7 @@ func TestSilenceIsBounded(t *testing.T) {
 	t.Parallel()
 	address := servertest.Standalone(t, "nio.sessionlessCnxnTimeout="+number("%d", shortTimeout.Milliseconds())).Address()
 	connect := (&jute.ConnectRequest{Timeout: 1000, Password: make([]byte, 16), HasReadOnly: true}).Append(nil)
-	silent := map[string]*wire{}
+	silent := map[string]*servertest.Wire{}
 	for name, bytes := range map[string][]byte{
 		"nothing":                  nil,
 		"half a length":            unhex("0000"),
@@ -100,15 +101,15 @@ func TestSilenceIsBounded(t *testing.T) {
 		"a stmk without its mask":  []byte("stmk"),
 		"a long frame's beginning": append(unhex("000ffffe"), make([]byte, 100_000)...),
 	} {
-		silent[name] = dialWire(t, address)
-		silent[name].write(bytes)
+		silent[name] = servertest.DialWire(t, address)
+		silent[name].Send(bytes)
 	}
-	half := sessionWire(t, address, shortTimeout)
-	half.write(requestFrame(1, messages.OpExists, make([]byte, 100))[:20])
+	half := servertest.SessionWire(t, address, shortTimeout)
+	half.Send(jutetest.Request(1, messages.OpExists, make([]byte, 100))[:20])
 	for name, w := range silent {
-		w.mustEnd(name)
+		w.MustEnd(name)
 	}
-	half.mustEnd("half a request")
+	half.MustEnd("half a request")
 	serves(t, address, "after silent clients")
 }
 
@@ -153,22 +154,22 @@ func brokenRecords() map[string][]byte {
 
 func brokenRecord(t *testing.T, address string, op messages.OpCode, name string, body []byte) {
 	t.Helper()
-	w := sessionWire(t, address, servertest.Timeout)
+	w := servertest.SessionWire(t, address, servertest.Timeout)
 	defer w.Close()
 	set := (&jute.SetDataRequest{Path: "/n", Data: []byte("y"), Version: -1}).Append(nil)
-	all := append(requestFrame(5, op, body), requestFrame(6, messages.OpSetData, set)...)
-	w.write(append(all, requestFrame(7, messages.OpExists, (&jute.PathWatch{Path: []byte("/n")}).Append(nil))...))
-	h, err := w.reply(5)
+	all := append(jutetest.Request(5, op, body), jutetest.Request(6, messages.OpSetData, set)...)
+	w.Send(append(all, jutetest.Request(7, messages.OpExists, (&jute.PathWatch{Path: []byte("/n")}).Append(nil))...))
+	h, err := w.Reply(5)
 	if err == nil && op.Known() && op != messages.OpCloseSession && op != messages.OpCheck && h.Err != messages.ErrAuthFailed {
 		// It was answered and is one of those that leave the connection open: what stands behind it must be served.
 		for _, xid := range []int32{6, 7} {
-			if h, err = w.reply(xid); err != nil || h.Err != messages.ErrOK {
+			if h, err = w.Reply(xid); err != nil || h.Err != messages.ErrOK {
 				t.Errorf("%v with %s: the request behind it was answered with %v, %v", op, name, h.Err, err)
 			}
 		}
 		return
 	}
-	w.mustEnd(op.String() + " with " + name)
+	w.MustEnd(op.String() + " with " + name)
 }
 
 // TestUnknownOperations are answered and end their connection, and no other.
@@ -176,12 +177,12 @@ func TestUnknownOperations(t *testing.T) {
 	t.Parallel()
 	address := servertest.Standalone(t).Address()
 	for _, op := range []messages.OpCode{-1, 0, 10, 23, 99, 108, 1_000_000, -1 << 31, 1<<31 - 1} {
-		w := sessionWire(t, address, servertest.Timeout)
-		w.write(requestFrame(9, op, nil))
-		if h, err := w.reply(9); err != nil || h.Err == messages.ErrOK {
+		w := servertest.SessionWire(t, address, servertest.Timeout)
+		w.Send(jutetest.Request(9, op, nil))
+		if h, err := w.Reply(9); err != nil || h.Err == messages.ErrOK {
 			t.Errorf("%v was answered with %v, %v", op, h.Err, err)
 		}
-		w.mustEnd(op.String())
+		w.MustEnd(op.String())
 	}
 	serves(t, address, "after unknown operations")
 }

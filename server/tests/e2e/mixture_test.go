@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -25,7 +26,7 @@ func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 		clients.Go(func() {
 			source := actortest.NewRequests(uint64(i), longest).WithKeeper()
 			for range rounds { // a request may cause its session to be closed
-				w := sessionWire(t, m.Address(), servertest.Timeout)
+				w := servertest.SessionWire(t, m.Address(), servertest.Timeout)
 				read := make(chan struct{})
 				go func() {
 					defer close(read)
@@ -33,9 +34,9 @@ func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 				}()
 				for xid := range int32(requests) {
 					op, body := source.Next()
-					w.write(requestFrame(xid, op, body))
+					w.Send(jutetest.Request(xid, op, body))
 				}
-				w.write(requestFrame(requests, messages.OpCloseSession, nil))
+				w.Send(jutetest.Request(requests, messages.OpCloseSession, nil))
 				<-read
 			}
 		})

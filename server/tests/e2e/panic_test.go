@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -219,10 +220,10 @@ func TestOrderedStagePanics(t *testing.T) {
 			address := srv.Address()
 			writers := startCrowd(t, address)
 			writers.progress(t, "writes", 20)
-			idle := sessionWire(t, address, servertest.Timeout)
+			idle := servertest.SessionWire(t, address, servertest.Timeout)
 			s.arm(c.stage, c.message, 1)
 			servertest.Receive(t, "the panic", s.hit)
-			idle.mustEnd("an idle connection beside a failed stage")
+			idle.MustEnd("an idle connection beside a failed stage")
 			writers.progress(t, "writes after the stage failed", 20)
 			writers.verify(t)
 			if !strings.Contains(srv.Log(), `"generation":2`) || strings.Contains(srv.Log(), `"generation":3`) {
@@ -270,20 +271,22 @@ func TestConnectionPanics(t *testing.T) {
 	s := &saboteur{}
 	srv := s.start(t)
 	address := srv.Address()
-	others := []*wire{sessionWire(t, address, servertest.Timeout), sessionWire(t, address, servertest.Timeout)}
-	victim := dialWire(t, address)
-	r, err := victim.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))
+	others := []*servertest.Wire{
+		servertest.SessionWire(t, address, servertest.Timeout), servertest.SessionWire(t, address, servertest.Timeout),
+	}
+	victim := servertest.DialWire(t, address)
+	r, err := victim.Open(servertest.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.arm("connection", "chunkRead", 1)
-	victim.write(requestFrame(messages.XidPing, messages.OpPing, nil))
+	victim.Send(jutetest.Ping())
 	servertest.Receive(t, "the panic", s.hit)
-	victim.mustEnd("the connection whose actor failed")
+	victim.MustEnd("the connection whose actor failed")
 	for _, w := range others {
-		w.mustServe("another connection beside one whose actor failed")
+		w.MustServe("another connection beside one whose actor failed")
 	}
-	again, err := dialWire(t, address).handshake(servertest.Timeout, r.Session, r.Password)
+	again, err := servertest.DialWire(t, address).Handshake(servertest.Timeout, r.Session, r.Password)
 	if err != nil || again.Session != r.Session {
 		t.Errorf("the session after its connection failed: %+v %v", again, err)
 	}
@@ -298,9 +301,9 @@ func TestConnectionPanicsAtOnce(t *testing.T) {
 	s := &saboteur{}
 	address := s.start(t).Address()
 	s.arm("connection", "Started", 1)
-	victim := dialWire(t, address)
+	victim := servertest.DialWire(t, address)
 	servertest.Receive(t, "the panic", s.hit)
-	victim.mustEnd("the connection whose actor failed at its start")
+	victim.MustEnd("the connection whose actor failed at its start")
 	serves(t, address, "after the failure of a connection")
 }
 
@@ -324,7 +327,7 @@ func TestRebuildablePanics(t *testing.T) {
 			lost.Abandon()
 			for range 3 {
 				if c.actor == "listener" {
-					_ = dialWire(t, srv.Address()) // this very client is lost, others aren't
+					_ = servertest.DialWire(t, srv.Address()) // this very client is lost, others aren't
 				}
 				servertest.Receive(t, "the panic", s.hit)
 			}

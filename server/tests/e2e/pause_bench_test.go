@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -32,32 +33,32 @@ const (
 // largeWrites prepare a request below an empty parent, and return it with its number of operations.
 var largeWrites = []struct {
 	name    string
-	prepare func(w *wire, parent string) (operations int, frame []byte)
+	prepare func(w *servertest.Wire, parent string) (operations int, frame []byte)
 }{
-	{"multi-250k", func(_ *wire, parent string) (int, []byte) {
+	{"multi-250k", func(_ *servertest.Wire, parent string) (int, []byte) {
 		return manyCreates, multiFrame(messages.OpMulti, manyCreates, func(i int) jute.MultiOp { return createOp(childPath(parent, i), 0) })
 	}},
-	{"multi-max-creates", func(_ *wire, parent string) (int, []byte) {
+	{"multi-max-creates", func(_ *servertest.Wire, parent string) (int, []byte) {
 		return largestMulti(messages.OpMulti, func(i int) jute.MultiOp { return createOp(childPath(parent, i), 0) })
 	}},
-	{"multi-max-sets", func(_ *wire, parent string) (int, []byte) {
+	{"multi-max-sets", func(_ *servertest.Wire, parent string) (int, []byte) {
 		return largestMulti(messages.OpMulti, func(int) jute.MultiOp {
 			return jute.MultiOp{Op: messages.OpSetData, Record: jute.SetDataRequest{Path: parent, Version: -1}}
 		})
 	}},
-	{"remove", func(w *wire, parent string) (int, []byte) {
+	{"remove", func(w *servertest.Wire, parent string) (int, []byte) {
 		n := maxRemoval / messages.TxnSize(&messages.DeleteTxn{Path: childPath(parent, 0)})
-		w.createAll(n-1, 0, func(i int) string { return childPath(parent, i) })
-		return n, requestFrame(1, messages.OpRemoveRecursive, (&jute.RemoveRecursiveRequest{Path: parent, Limit: math.MaxInt32}).Append(nil))
+		createAll(w, n-1, 0, func(i int) string { return childPath(parent, i) })
+		return n, jutetest.Request(1, messages.OpRemoveRecursive, (&jute.RemoveRecursiveRequest{Path: parent, Limit: math.MaxInt32}).Append(nil))
 	}},
-	{"close-one-txn", func(w *wire, parent string) (int, []byte) {
+	{"close-one-txn", func(w *servertest.Wire, parent string) (int, []byte) {
 		n := maxClose / (messages.PathSize + len(childPath(parent, 0)))
-		w.createAll(n, ephemeralFlag, func(i int) string { return childPath(parent, i) })
-		return n, requestFrame(1, messages.OpCloseSession, nil)
+		createAll(w, n, ephemeralFlag, func(i int) string { return childPath(parent, i) })
+		return n, jutetest.Request(1, messages.OpCloseSession, nil)
 	}},
-	{"close-max", func(w *wire, parent string) (int, []byte) {
-		w.createAll(maxEphemerals, ephemeralFlag, func(i int) string { return childPath(parent, i) })
-		return maxEphemerals, requestFrame(1, messages.OpCloseSession, nil)
+	{"close-max", func(w *servertest.Wire, parent string) (int, []byte) {
+		createAll(w, maxEphemerals, ephemeralFlag, func(i int) string { return childPath(parent, i) })
+		return maxEphemerals, jutetest.Request(1, messages.OpCloseSession, nil)
 	}},
 }
 
@@ -70,12 +71,12 @@ var largeWrites = []struct {
 // election or a lost session fails the benchmark. The case "pipelined" sends the creates of "multi-250k" singly, for comparison.
 func BenchmarkLargeWrite(b *testing.B) {
 	forEachSize(b, func(b *testing.B, voters int) {
-		run := func(name string, measure func(p *pauseMeter, w *wire, parent string)) {
+		run := func(name string, measure func(p *pauseMeter, w *servertest.Wire, parent string)) {
 			b.Run(name, func(b *testing.B) {
 				p := &pauseMeter{b: b, e: startProcesses(b, voters, "")}
 				for b.Loop() {
 					w, parent := keeperWire(b, p.e), number("/%d", p.requests)
-					w.createAll(1, 0, func(int) string { return parent })
+					createAll(w, 1, 0, func(int) string { return parent })
 					p.parent = parent
 					measure(p, w, parent)
 				}
@@ -85,34 +86,34 @@ func BenchmarkLargeWrite(b *testing.B) {
 		run("pipelined", measurePipelined)
 		run("multi-failing", measureFailingMulti)
 		for _, c := range largeWrites {
-			run(c.name, func(p *pauseMeter, w *wire, parent string) {
+			run(c.name, func(p *pauseMeter, w *servertest.Wire, parent string) {
 				operations, frame := c.prepare(w, parent)
-				p.measure(operations, func() error { return w.roundTrip(frame) })
+				p.measure(operations, func() error { return roundTrip(w, frame) })
 			})
 		}
 	})
 }
 
-func measurePipelined(p *pauseMeter, w *wire, parent string) {
+func measurePipelined(p *pauseMeter, w *servertest.Wire, parent string) {
 	var frames bytes.Buffer
 	for i := range manyCreates {
 		q := createOp(childPath(parent, i), 0).Record.(jute.CreateRequest)
-		frames.Write(requestFrame(int32(i+1), messages.OpCreate, q.Append(nil, messages.OpCreate)))
+		frames.Write(jutetest.Request(int32(i+1), messages.OpCreate, q.Append(nil, messages.OpCreate)))
 	}
 	p.measure(manyCreates, func() (err error) {
-		go w.write(frames.Bytes())
+		go w.Send(frames.Bytes())
 		for i := 0; i < manyCreates && err == nil; i++ {
-			err = w.skipReply(messages.OpCreate)
+			err = skipReply(w, messages.OpCreate)
 		}
 		return err
 	})
 }
 
 // measureFailingMulti sends a multi whose last create repeats its first.
-func measureFailingMulti(p *pauseMeter, w *wire, parent string) {
+func measureFailingMulti(p *pauseMeter, w *servertest.Wire, parent string) {
 	frame := multiFrame(messages.OpMulti, manyCreates+1, func(i int) jute.MultiOp { return createOp(childPath(parent, i%manyCreates), 0) })
 	p.measure(manyCreates, func() error {
-		if err := w.roundTrip(frame); !errors.Is(err, errMultiFailed) {
+		if err := roundTrip(w, frame); !errors.Is(err, errMultiFailed) {
 			return errors.Join(errors.New("the multi was not rejected"), err)
 		}
 		return nil
@@ -129,9 +130,9 @@ const listedPath = "/l"
 func BenchmarkLargeRead(b *testing.B) {
 	forEachSize(b, func(b *testing.B, voters int) {
 		e := startProcesses(b, voters, *pauseData)
-		if w := keeperWire(b, e); !w.exists(listedPath) {
-			w.createAll(1, 0, func(int) string { return listedPath })
-			w.createAll(*pauseChildren, 0, func(i int) string { return childPath(listedPath, i) })
+		if w := keeperWire(b, e); !nodeExists(w, listedPath) {
+			createAll(w, 1, 0, func(int) string { return listedPath })
+			createAll(w, *pauseChildren, 0, func(i int) string { return childPath(listedPath, i) })
 		}
 		for _, c := range largeListings() {
 			b.Run(c.name, func(b *testing.B) {
@@ -149,9 +150,9 @@ func BenchmarkLargeRead(b *testing.B) {
 		})
 		b.Run("ephemerals", func(b *testing.B) {
 			w := keeperWire(b, e)
-			w.createAll(maxEphemerals, ephemeralFlag, func(i int) string { return childPath(listedPath, i) + "e" })
-			measureRead(b, e, w, maxEphemerals, requestFrame(1, messages.OpGetEphemerals, jute.AppendString(nil, "/")))
-			mustSucceed(b, w.roundTrip(requestFrame(1, messages.OpCloseSession, nil)))
+			createAll(w, maxEphemerals, ephemeralFlag, func(i int) string { return childPath(listedPath, i) + "e" })
+			measureRead(b, e, w, maxEphemerals, jutetest.Request(1, messages.OpGetEphemerals, jute.AppendString(nil, "/")))
+			mustSucceed(b, roundTrip(w, jutetest.Request(1, messages.OpCloseSession, nil)))
 		})
 	})
 }
@@ -166,11 +167,11 @@ func largeListings() []largeListing {
 	path := []byte(listedPath)
 	list := func(q jute.ListRequest) []byte {
 		q.Path, q.Version = path, max(q.Version, jute.ListUnordered)
-		return requestFrame(1, messages.OpListWithOptions, q.Append(nil, messages.OpListWithOptions))
+		return jutetest.Request(1, messages.OpListWithOptions, q.Append(nil, messages.OpListWithOptions))
 	}
 	return []largeListing{
-		{name: "children", frame: requestFrame(1, messages.OpGetChildren, (&jute.PathWatch{Path: path}).Append(nil))},
-		{name: "children2-watch", frame: requestFrame(1, messages.OpGetChildren2, (&jute.PathWatch{Path: path, Watch: true}).Append(nil))},
+		{name: "children", frame: jutetest.Request(1, messages.OpGetChildren, (&jute.PathWatch{Path: path}).Append(nil))},
+		{name: "children2-watch", frame: jutetest.Request(1, messages.OpGetChildren2, (&jute.PathWatch{Path: path, Watch: true}).Append(nil))},
 		{name: "multi-children", frame: multiFrame(messages.OpMultiRead, 1, func(int) jute.MultiOp {
 			return jute.MultiOp{Op: messages.OpGetChildren, Record: jute.PathWatch{Path: path}}
 		})},
@@ -179,19 +180,19 @@ func largeListings() []largeListing {
 		{name: "shuffled", frame: list(jute.ListRequest{Shuffle: true, Limit: 1_500_000})},
 		{name: "recursive", frame: list(jute.ListRequest{Recursive: true})},
 		{name: "recursive-churn", frame: list(jute.ListRequest{Recursive: true}), churn: true},
-		{name: "count", frame: requestFrame(1, messages.OpGetAllChildrenNumber, jute.AppendString(nil, listedPath))},
+		{name: "count", frame: jutetest.Request(1, messages.OpGetAllChildrenNumber, jute.AppendString(nil, listedPath))},
 		{name: "ordered-churn", frame: list(jute.ListRequest{Version: jute.ListOrdered, Limit: 1000}), churn: true},
 		{name: "ordered-first", frame: list(jute.ListRequest{Version: jute.ListOrdered, Limit: 1000})},
 		{name: "ordered-all", frame: list(jute.ListRequest{Version: jute.ListOrdered})},
-		{name: "page", frame: requestFrame(1, messages.OpChildrenPage, (&jute.ChildrenPageRequest{Path: listedPath, Now: true}).Append(nil))},
+		{name: "page", frame: jutetest.Request(1, messages.OpChildrenPage, (&jute.ChildrenPageRequest{Path: listedPath, Now: true}).Append(nil))},
 	}
 }
 
-func measureRead(b *testing.B, e *servertest.Ensemble, w *wire, operations int, frame []byte) {
+func measureRead(b *testing.B, e *servertest.Ensemble, w *servertest.Wire, operations int, frame []byte) {
 	p := &pauseMeter{b: b, e: e, parent: listedPath}
 	for b.Loop() {
-		mustSucceed(b, w.roundTrip(churnFrame(0, 1)))
-		p.measure(operations, func() error { return w.roundTrip(frame) })
+		mustSucceed(b, roundTrip(w, churnFrame(0, 1)))
+		p.measure(operations, func() error { return roundTrip(w, frame) })
 	}
 	p.report()
 }
@@ -204,7 +205,7 @@ func startChurn(b *testing.B, e *servertest.Ensemble) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		for i := 0; !stopped.Load(); i += batch {
-			if err := w.roundTrip(churnFrame(i, batch)); err != nil {
+			if err := roundTrip(w, churnFrame(i, batch)); err != nil {
 				b.Errorf("failed to create and delete children: %v", err)
 				return
 			}
@@ -247,7 +248,7 @@ func multiFrame(op messages.OpCode, n int, part func(i int) jute.MultiOp) []byte
 	for i := range ops {
 		ops[i] = part(i)
 	}
-	return requestFrame(1, op, jute.AppendMulti(nil, ops))
+	return jutetest.Request(1, op, jute.AppendMulti(nil, ops))
 }
 
 // largestMulti fills a request with parts of equal size.
@@ -257,14 +258,14 @@ func largestMulti(op messages.OpCode, part func(i int) jute.MultiOp) (n int, fra
 	return n, multiFrame(op, n, part)
 }
 
-func (w *wire) createAll(n int, flags int32, path func(i int) string) {
+func createAll(w *servertest.Wire, n int, flags int32, path func(i int) string) {
 	const batch = 2000
 	for first := 0; first < n; first += batch {
 		create := func(i int) jute.MultiOp { return createOp(path(first+i), flags) }
-		mustSucceed(w.t, w.roundTrip(multiFrame(messages.OpMulti, min(batch, n-first), create)))
+		mustSucceed(w.T, roundTrip(w, multiFrame(messages.OpMulti, min(batch, n-first), create)))
 	}
 }
 
-func (w *wire) exists(path string) bool {
-	return w.roundTrip(requestFrame(1, messages.OpExists, (&jute.PathWatch{Path: []byte(path)}).Append(nil))) == nil
+func nodeExists(w *servertest.Wire, path string) bool {
+	return roundTrip(w, jutetest.Request(1, messages.OpExists, (&jute.PathWatch{Path: []byte(path)}).Append(nil))) == nil
 }

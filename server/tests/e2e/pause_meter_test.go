@@ -16,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -31,18 +32,18 @@ const (
 	largeTimeout = 10 * time.Minute
 )
 
-var pingRequest = requestFrame(messages.XidPing, messages.OpPing, nil)
+var pingRequest = jutetest.Ping()
 
 // probes are the requests of the other clients. Each kind has its own session on the leader and on one follower.
 var probes = [...]struct {
 	name  string
 	frame []byte
 }{
-	{"read", requestFrame(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(probePath)}).Append(nil))},
-	{"watch", requestFrame(1, messages.OpGetChildren, (&jute.PathWatch{Path: []byte(probePath), Watch: true}).Append(nil))},
+	{"read", jutetest.Request(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(probePath)}).Append(nil))},
+	{"watch", jutetest.Request(1, messages.OpGetChildren, (&jute.PathWatch{Path: []byte(probePath), Watch: true}).Append(nil))},
 	{"ping", pingRequest},
 	{"parent", nil}, // reads the node whose children the large request changes or lists
-	{"write", requestFrame(1, messages.OpSetData, (&jute.SetDataRequest{Path: probePath, Version: -1}).Append(nil))},
+	{"write", jutetest.Request(1, messages.OpSetData, (&jute.SetDataRequest{Path: probePath, Version: -1}).Append(nil))},
 }
 
 // startProcesses starts servers for large requests. If dataDir is not empty, they keep their data below it.
@@ -59,8 +60,8 @@ func startProcesses(b *testing.B, voters int, dataDir string) *servertest.Ensemb
 			m.Set("dataDir=" + dir)
 		}
 	}
-	if w := keeperWire(b, e.StartAll()); !w.exists(probePath) {
-		w.createAll(1, 0, func(int) string { return probePath })
+	if w := keeperWire(b, e.StartAll()); !nodeExists(w, probePath) {
+		createAll(w, 1, 0, func(int) string { return probePath })
 	}
 	return e
 }
@@ -80,10 +81,10 @@ func mustSucceed(t testing.TB, err error) {
 }
 
 // keeperWire opens a session on the leader that may use Keeper's operations and request size.
-func keeperWire(b *testing.B, e *servertest.Ensemble) *wire {
-	w := sessionWire(b, e.Leader().Address(), largeTimeout)
+func keeperWire(b *testing.B, e *servertest.Ensemble) *servertest.Wire {
+	w := servertest.SessionWire(b, e.Leader().Address(), largeTimeout)
 	servertest.Await(b, "all members have Keeper's operations", func() error {
-		return w.roundTrip(requestFrame(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(messages.KeeperFlagsPath)}).Append(nil)))
+		return roundTrip(w, jutetest.Request(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(messages.KeeperFlagsPath)}).Append(nil)))
 	})
 	return w
 }
@@ -92,16 +93,16 @@ var errMultiFailed = errors.New("the multi has failed")
 
 // roundTrip sends a request and returns the error of its reply, or of the first result of a multi. It discards the rest of the reply, so
 // that the size of the reply does not pause this process.
-func (w *wire) roundTrip(frame []byte) error {
+func roundTrip(w *servertest.Wire, frame []byte) error {
 	if err := w.SetDeadline(time.Now().Add(largeTimeout)); err != nil {
 		return err
 	}
-	w.write(frame)
+	w.Send(frame)
 	request := jute.NewDecoder(frame[4:])
-	return w.skipReply(jute.DecodeRequestHeader(&request).Op)
+	return skipReply(w, jute.DecodeRequestHeader(&request).Op)
 }
 
-func (w *wire) skipReply(op messages.OpCode) error {
+func skipReply(w *servertest.Wire, op messages.OpCode) error {
 	var head [4 + 16]byte
 	if _, err := io.ReadFull(w, head[:]); err != nil {
 		return err
@@ -122,7 +123,7 @@ func (w *wire) skipReply(op messages.OpCode) error {
 	case err != nil:
 		return err
 	case h.Xid == messages.XidWatchEvent, h.Xid == messages.XidPing && op != messages.OpPing:
-		return w.skipReply(op)
+		return skipReply(w, op)
 	case h.Err != messages.ErrOK:
 		return h.Err
 	}
@@ -149,14 +150,14 @@ func (p *pauseMeter) measure(operations int, run func() error) {
 		members = append(members, p.e.Follower())
 	}
 	elections := p.elections()
-	last := sessionWire(p.b, members[len(members)-1].Address(), largeTimeout)
+	last := servertest.SessionWire(p.b, members[len(members)-1].Address(), largeTimeout)
 	ctx, stop := context.WithCancel(p.b.Context())
 	var probing sync.WaitGroup
 	defer probing.Wait()
 	defer stop()
 	for _, m := range members {
 		for kind := range probes {
-			w := sessionWire(p.b, m.Address(), 2**pauseTick)
+			w := servertest.SessionWire(p.b, m.Address(), 2**pauseTick)
 			probing.Go(func() { p.probe(ctx, w, kind) })
 		}
 	}
@@ -164,7 +165,7 @@ func (p *pauseMeter) measure(operations int, run func() error) {
 	mustSucceed(p.b, run())
 	p.took += time.Since(start)
 	// The reply to a write shows that the follower has applied the request too.
-	mustSucceed(p.b, last.roundTrip(requestFrame(1, messages.OpCloseSession, nil)))
+	mustSucceed(p.b, roundTrip(last, jutetest.Request(1, messages.OpCloseSession, nil)))
 	p.cpu += p.cpuOf(members[0]) - cpu
 	p.requests, p.operations = p.requests+1, p.operations+operations
 	if p.elections() != elections {
@@ -172,12 +173,12 @@ func (p *pauseMeter) measure(operations int, run func() error) {
 	}
 }
 
-func (p *pauseMeter) probe(ctx context.Context, w *wire, kind int) {
+func (p *pauseMeter) probe(ctx context.Context, w *servertest.Wire, kind int) {
 	tick := time.NewTicker(probeInterval)
 	defer tick.Stop()
 	frame := probes[kind].frame
 	if frame == nil {
-		frame = requestFrame(1, messages.OpExists, (&jute.PathWatch{Path: []byte(p.parent)}).Append(nil))
+		frame = jutetest.Request(1, messages.OpExists, (&jute.PathWatch{Path: []byte(p.parent)}).Append(nil))
 	}
 	if probes[kind].name != "ping" {
 		defer keepAlive(w)()
@@ -186,13 +187,13 @@ func (p *pauseMeter) probe(ctx context.Context, w *wire, kind int) {
 	var err error
 	for ; err == nil && ctx.Err() == nil; <-tick.C {
 		start := time.Now()
-		if err = w.roundTrip(frame); errors.Is(err, messages.ErrNoNode) { // the parent has been removed
+		if err = roundTrip(w, frame); errors.Is(err, messages.ErrNoNode) { // the parent has been removed
 			err = nil
 		}
 		longest = max(longest, time.Since(start))
 	}
 	if err == nil {
-		err = w.roundTrip(requestFrame(1, messages.OpCloseSession, nil))
+		err = roundTrip(w, jutetest.Request(1, messages.OpCloseSession, nil))
 	}
 	if err != nil {
 		p.b.Errorf("the %s client has lost its connection or session; its longest pause was %v: %v", probes[kind].name, longest, err)
@@ -203,11 +204,11 @@ func (p *pauseMeter) probe(ctx context.Context, w *wire, kind int) {
 }
 
 // keepAlive sends pings until stop is called, as a client library does while it waits for a reply.
-func keepAlive(w *wire) (stop func()) {
+func keepAlive(w *servertest.Wire) (stop func()) {
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {
 		for tick := time.Tick(*pauseTick / 2); ctx.Err() == nil; <-tick {
-			w.write(pingRequest)
+			w.Send(pingRequest)
 		}
 	}()
 	return stop

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -27,8 +28,8 @@ func TestReadsSeeEventsFirst(t *testing.T) {
 	const changes, readers = 300, 4
 	failed := make(chan error, readers)
 	for range readers {
-		w := sessionWire(t, s.Address(), servertest.Timeout)
-		go func() { failed <- w.followCounter("/n", changes) }()
+		w := servertest.SessionWire(t, s.Address(), servertest.Timeout)
+		go func() { failed <- followCounter(w, "/n", changes) }()
 	}
 	for i := range changes {
 		if _, err := writer.Set(ctx, "/n", []byte(strconv.Itoa(i+1)), -1); err != nil {
@@ -43,11 +44,11 @@ func TestReadsSeeEventsFirst(t *testing.T) {
 }
 
 // followCounter reads a node repeatedly until its value is last. It sets a new watch whenever the previous one has fired.
-func (w *wire) followCounter(path string, last int) error {
+func followCounter(w *servertest.Wire, path string, last int) error {
 	seen, watched := -1, false
 	for xid := int32(1); seen < last; xid++ {
-		w.write(requestFrame(xid, messages.OpGetData, (&jute.PathWatch{Path: []byte(path), Watch: !watched}).Append(nil)))
-		value, told, err := w.value(xid)
+		w.Send(jutetest.Request(xid, messages.OpGetData, (&jute.PathWatch{Path: []byte(path), Watch: !watched}).Append(nil)))
+		value, told, err := readValue(w, xid)
 		if err != nil {
 			return err
 		}
@@ -64,20 +65,17 @@ func (w *wire) followCounter(path string, last int) error {
 }
 
 // value returns the number in the reply with this xid, and whether a watch event preceded the reply.
-func (w *wire) value(xid int32) (value int, told bool, err error) {
+func readValue(w *servertest.Wire, xid int32) (value int, told bool, err error) {
 	for {
-		frame, err := w.frame()
-		if err != nil {
+		switch h, err := w.Next(); {
+		case err != nil:
 			return 0, false, err
-		}
-		d := jute.NewDecoder(frame)
-		switch h := jute.DecodeReplyHeader(&d); {
 		case h.Xid == messages.XidWatchEvent:
 			told = true
 		case h.Xid != xid || h.Err != messages.ErrOK:
-			return 0, false, fmt.Errorf("reply %+v to request %d", h, xid)
+			return 0, false, fmt.Errorf("reply %+v to request %d", h.ReplyHeader, xid)
 		default:
-			value, err := strconv.Atoi(string(d.Buffer()))
+			value, err := strconv.Atoi(string(h.Decoder().Buffer()))
 			return value, told, err
 		}
 	}

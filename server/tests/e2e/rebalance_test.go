@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -58,10 +59,10 @@ func TestRebalanceTurnsAwayOnce(t *testing.T) {
 				openWire(t, e.Members[i], timeout)
 			}
 			done := startMove(t, e.Members[1])
-			first.mustEnd("the oldest connection of the fullest member")
+			first.MustEnd("the oldest connection of the fullest member")
 			mustContain(t, e.Members[2].HTTP("POST", "/rebalance?count=1", "").Body, "another rebalance is in progress")
 			for n, i := range c.tries {
-				r, err := dialWire(t, e.Members[i].Address()).handshake(timeout, session.Session, session.Password)
+				r, err := servertest.DialWire(t, e.Members[i].Address()).Handshake(timeout, session.Session, session.Password)
 				if admitted := err == nil && r.Session == session.Session; admitted != (n == len(c.tries)-1) {
 					t.Fatalf("attempt %d, on %v: admitted is %t, %v", n+1, e.Members[i], admitted, err)
 				}
@@ -83,10 +84,10 @@ func TestRebalanceKeepsTheSessionOfASlowClient(t *testing.T) {
 	slow, session := openWire(t, m, timeout)
 	openWire(t, m, time.Minute)
 	done := startMove(t, m)
-	slow.mustEnd("the move")
+	slow.MustEnd("the move")
 	later, _ := openWire(t, m, timeout+time.Second)
-	later.mustEnd("the expiry of a silent session with a later deadline")
-	r, err := dialWire(t, m.Address()).handshake(timeout, session.Session, session.Password)
+	later.MustEnd("the expiry of a silent session with a later deadline")
+	r, err := servertest.DialWire(t, m.Address()).Handshake(timeout, session.Session, session.Password)
 	if err != nil || r.Session != session.Session {
 		t.Fatalf("the session has expired, or the turn-away has not lapsed: %+v, %v", r, err)
 	}
@@ -100,12 +101,12 @@ func TestRebalanceDoesNotWaitForAClosedSession(t *testing.T) {
 	first, session := openWire(t, e.Members[0], time.Minute)
 	openWire(t, e.Members[0], time.Minute)
 	done := startMove(t, e.Members[0])
-	first.mustEnd("the move")
-	back := dialWire(t, e.Members[1].Address())
-	if _, err := back.handshake(time.Minute, session.Session, session.Password); err != nil {
+	first.MustEnd("the move")
+	back := servertest.DialWire(t, e.Members[1].Address())
+	if _, err := back.Handshake(time.Minute, session.Session, session.Password); err != nil {
 		t.Fatal(err)
 	}
-	back.write(requestFrame(1, messages.OpCloseSession, nil))
+	back.Send(jutetest.Request(1, messages.OpCloseSession, nil))
 	if response := servertest.Receive(t, "the response", done); strings.Contains(response, "missing") {
 		t.Error(response)
 	}
@@ -121,9 +122,9 @@ func TestRebalanceSkipsClients(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.Connect(func(o *client.Options) { o.Timeout = 5 * time.Second })
-		clickHouse := sessionWire(t, m.Address(), time.Minute)
-		clickHouse.write(requestFrame(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(messages.KeeperFlagsPath)}).Append(nil)))
-		if _, err := clickHouse.reply(1); err != nil {
+		clickHouse := servertest.SessionWire(t, m.Address(), time.Minute)
+		clickHouse.Send(jutetest.Request(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(messages.KeeperFlagsPath)}).Append(nil)))
+		if _, err := clickHouse.Reply(1); err != nil {
 			t.Fatal(err)
 		}
 		mustContain(t, m.HTTP("POST", "/rebalance?count=9", "").Body, `"moves":0`, `{"clickhouse":1,"ephemerals":1,"short_timeout":1}`)
@@ -167,9 +168,9 @@ func TestRebalanceAcceptsANewSession(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	replace := func(old *wire, to *servertest.Member, want string) *wire {
+	replace := func(old *servertest.Wire, to *servertest.Member, want string) *servertest.Wire {
 		done := startMove(t, full)
-		old.mustEnd("the move")
+		old.MustEnd("the move")
 		next, _ := openWire(t, to, time.Minute)
 		mustContain(t, servertest.Receive(t, "the response", done), want)
 		return next
@@ -191,7 +192,7 @@ func TestRebalanceReportsAnExpiredSession(t *testing.T) {
 	_, frozen := openWire(t, m, 6*time.Second)
 	openWire(t, m, time.Minute)
 	mustContain(t, servertest.Receive(t, "the response", startMove(t, m)), `"missing":["`+frozen.Session.String())
-	if r, _ := dialWire(t, m.Address()).handshake(time.Minute, frozen.Session, frozen.Password); r.Session != 0 {
+	if r, _ := servertest.DialWire(t, m.Address()).Handshake(time.Minute, frozen.Session, frozen.Password); r.Session != 0 {
 		t.Error("the session has outlived the step")
 	}
 }
@@ -203,11 +204,11 @@ func TestRebalanceWaitsForAnOwnerDespiteANewSession(t *testing.T) {
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("minSessionTimeout=6000")})
 	m := e.Follower()
 	owner, session := openWire(t, m, 6*time.Second)
-	owner.createAll(1, int32(client.Ephemeral), func(int) string { return "/first" })
+	createAll(owner, 1, int32(client.Ephemeral), func(int) string { return "/first" })
 	second, _ := openWire(t, m, time.Minute)
-	second.createAll(1, int32(client.Ephemeral), func(int) string { return "/second" })
+	createAll(second, 1, int32(client.Ephemeral), func(int) string { return "/second" })
 	done := startMove(t, m, "&ephemerals=true")
-	owner.mustEnd("the move")
+	owner.MustEnd("the move")
 	openWire(t, e.Leader(), 6*time.Second)
 	mustContain(t, servertest.Receive(t, "the response", done), `"moved":0`, `"missing":["`+session.Session.String())
 }

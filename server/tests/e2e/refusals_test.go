@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -140,10 +141,9 @@ func (c *refusalCase) want(library, option string, op messages.OpCode) refusalRe
 }
 
 // libraryWire opens a session with the handshake of a library.
-func libraryWire(t *testing.T, address, library string) *wire {
-	r := jute.ConnectRequest{
-		Timeout: int32(servertest.Timeout.Milliseconds()), Password: make([]byte, messages.PasswordLength), HasReadOnly: library != "legacy",
-	}
+func libraryWire(t *testing.T, address, library string) *servertest.Wire {
+	r := jutetest.NewSessionRequest(servertest.Timeout)
+	r.HasReadOnly = library != "legacy"
 	if library == "aiozk" {
 		r.Password = []byte{0}
 	}
@@ -151,30 +151,29 @@ func libraryWire(t *testing.T, address, library string) *wire {
 	if library == "troupe" {
 		record = r.AppendWantingReasons(nil)
 	}
-	w := dialWire(t, address)
-	w.write(jute.AppendBuffer(nil, record))
-	if _, err := w.frame(); err != nil {
+	w := servertest.DialWire(t, address)
+	w.Send(jutetest.Frame(record))
+	if _, err := w.Frame(); err != nil {
 		t.Fatal(err)
 	}
 	return w
 }
 
-func (w *wire) refusalOf(op messages.OpCode, record []byte) (got refusalReply) {
-	w.write(requestFrame(1, op, record))
-	frame, err := w.frame()
-	d := jute.NewDecoder(frame)
-	got.header = jute.DecodeReplyHeader(&d).Err
-	rest := d.Rest()
+func refusalOf(w *servertest.Wire, op messages.OpCode, record []byte) (got refusalReply) {
+	w.Send(jutetest.Request(1, op, record))
+	r, err := w.Next()
+	got.header = r.Err
+	d := r.Decoder()
+	rest := r.Body
 	if len(rest) > 0 && jute.DecodeRejection(rest) == nil {
-		d = jute.NewDecoder(rest)
-		for _, result := range jute.DecodeMultiResults(&d) {
+		for _, result := range jute.DecodeMultiResults(d) {
 			got.results = append(got.results, result.Err)
 		}
 		rest = d.Rest()
 	}
 	got.reason = jute.DecodeRejection(rest) != nil
 	if err != nil || d.Err() != nil || (len(rest) > 0 && !got.reason) {
-		w.t.Fatalf("invalid reply %x to %v: %v", frame, op, errors.Join(err, d.Err()))
+		w.T.Fatalf("invalid reply %x to %v: %v", r.Body, op, errors.Join(err, d.Err()))
 	}
 	return got
 }
@@ -207,7 +206,7 @@ func (c *refusalCase) run(t *testing.T, option string) {
 	type caller struct {
 		library string
 		op      messages.OpCode
-		wire    *wire
+		wire    *servertest.Wire
 	}
 	var callers []caller // they connect first, because a full disk refuses new sessions
 	for _, library := range []string{"zookeeper", "legacy", "aiozk", "troupe"} {
@@ -227,14 +226,15 @@ func (c *refusalCase) run(t *testing.T, option string) {
 		messages.OpCreate: create.Append(nil, messages.OpCreate), messages.OpMulti: jute.AppendMulti(nil, ops),
 	}
 	for _, from := range callers {
-		got, want := from.wire.refusalOf(from.op, records[from.op]), c.want(from.library, option, from.op)
+		got := refusalOf(from.wire, from.op, records[from.op])
+		want := c.want(from.library, option, from.op)
 		if got.header != want.header || !slices.Equal(got.results, want.results) || got.reason != want.reason {
 			t.Errorf("%v of %s: got %+v, want %+v", from.op, from.library, got, want)
 		}
 		if c.closes {
-			from.wire.mustEnd(from.library)
+			from.wire.MustEnd(from.library)
 		} else {
-			from.wire.mustServe(from.library)
+			from.wire.MustServe(from.library)
 		}
 	}
 	if _, err := plain.Multi(ctx, ops...); err == nil || (!c.closes && !errors.Is(err, c.code)) {

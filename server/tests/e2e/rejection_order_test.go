@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -19,27 +20,27 @@ func TestRejectionAgreesWithTheReadBeforeIt(t *testing.T) {
 	t.Parallel()
 	const attempts, triples = 20, 4
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1})
-	other := sessionWire(t, e.Leader().Address(), servertest.Timeout)
-	reply := func(w *wire, xid int32) jute.ReplyHeader {
-		h, err := w.reply(xid)
+	other := servertest.SessionWire(t, e.Leader().Address(), servertest.Timeout)
+	reply := func(w *servertest.Wire, xid int32) jute.ReplyHeader {
+		h, err := w.Reply(xid)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return h
+		return h.ReplyHeader
 	}
 	for _, m := range e.Members {
-		c := sessionWire(t, m.Address(), servertest.Timeout)
+		c := servertest.SessionWire(t, m.Address(), servertest.Timeout)
 		for i := range attempts {
 			path := fmt.Sprintf("/lock-%d-%d", m.ID, i)
-			create := requestFrame(3, messages.OpCreate, actortest.CreateRequest(path, actortest.OpenACL(), 0))
-			other.write(create)
+			create := jutetest.Request(3, messages.OpCreate, actortest.CreateRequest(path, actortest.OpenACL(), 0))
+			other.Send(create)
 			reply(other, 3)
-			c.write(slices.Repeat(slices.Concat(
-				requestFrame(1, messages.OpSync, jute.AppendString(nil, path)),
-				requestFrame(2, messages.OpExists, (&jute.PathWatch{Path: []byte(path)}).Append(nil)),
+			c.Send(slices.Repeat(slices.Concat(
+				jutetest.Request(1, messages.OpSync, jute.AppendString(nil, path)),
+				jutetest.Request(2, messages.OpExists, (&jute.PathWatch{Path: []byte(path)}).Append(nil)),
 				create,
 			), triples))
-			other.write(requestFrame(4, messages.OpDelete, (&jute.PathVersion{Path: path, Version: -1}).Append(nil)))
+			other.Send(jutetest.Request(4, messages.OpDelete, (&jute.PathVersion{Path: path, Version: -1}).Append(nil)))
 			deleted, recreated := reply(other, 4).Zxid, false
 			for range triples {
 				exists, created := reply(c, 2), reply(c, 3)

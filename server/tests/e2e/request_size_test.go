@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -18,14 +19,12 @@ func setRootData(size int) []byte {
 func TestOversizedRequestIsAnsweredInOrderAndLogged(t *testing.T) {
 	t.Parallel()
 	s := startSecure(t, "oversizedRequests=error")
-	w := sessionWire(t, s.Address(), servertest.Timeout)
+	w := servertest.SessionWire(t, s.Address(), servertest.Timeout)
 	for xid, size := range []int{1, 2 << 20, 2} {
-		w.write(requestFrame(int32(xid), messages.OpSetData, setRootData(size)))
+		w.Send(jutetest.Request(int32(xid), messages.OpSetData, setRootData(size)))
 	}
 	for xid, want := range []messages.ErrCode{messages.ErrOK, messages.ErrBadArguments, messages.ErrOK} {
-		frame, err := w.frame()
-		d := jute.NewDecoder(frame)
-		if h := jute.DecodeReplyHeader(&d); err != nil || h.Xid != int32(xid) || h.Err != want {
+		if h, err := w.Next(); err != nil || h.Xid != int32(xid) || h.Err != want {
 			t.Fatalf("reply %d: got %+v, %v; want the code %v", xid, h, err, want)
 		}
 	}
@@ -48,21 +47,21 @@ func TestClickHouseSendsLargeRequestsOverTLS(t *testing.T) {
 		return slices.Concat(header, body, []byte("\x01id\n1\n\n0\n"))
 	}
 	connect := jute.ConnectRequest{ProtocolVersion: 12, Timeout: 30_000, Password: make([]byte, 16), HasReadOnly: true, ReadOnly: true}
-	w.write(slices.Concat(slices.Insert(jute.AppendBuffer(nil, connect.Append(nil)), 8, 1, 0),
+	w.Send(slices.Concat(slices.Insert(jute.AppendBuffer(nil, connect.Append(nil)), 8, 1, 0),
 		request(xid, messages.OpSetData, setRootData(size)),
 		request(xid+1, messages.OpGetData, (&jute.PathWatch{Path: []byte("/")}).Append(nil))))
-	if _, err := w.frame(); err != nil {
+	if _, err := w.Frame(); err != nil {
 		t.Fatal(err)
 	}
 	for i, minSize := range []int{0, size} {
-		frame, err := w.frame()
+		frame, err := w.Frame()
 		d := jute.NewDecoder(frame)
 		if got, _, code := d.Long(), d.Long(), d.Int(); err != nil || got != xid+int64(i) || code != 0 || len(frame) < minSize {
 			t.Fatalf("reply %d: xid %#x, code %d, %d bytes, %v", i, got, code, len(frame), err)
 		}
 	}
 
-	plain := sessionWire(t, s.Address(), servertest.Timeout)
-	plain.write(requestFrame(1, messages.OpSetData, setRootData(size)))
-	plain.mustEnd("a large request from a ZooKeeper client")
+	plain := servertest.SessionWire(t, s.Address(), servertest.Timeout)
+	plain.Send(jutetest.Request(1, messages.OpSetData, setRootData(size)))
+	plain.MustEnd("a large request from a ZooKeeper client")
 }

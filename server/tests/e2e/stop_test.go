@@ -40,7 +40,7 @@ func TestStopLeavesNothing(t *testing.T) {
 func occupy(t *testing.T, address, kind string) (end func()) {
 	t.Helper()
 	var clients []*client.Client
-	var wires []*wire
+	var wires []*servertest.Wire
 	switch kind {
 	case "one idle client":
 		clients = append(clients, servertest.Connect(t, address))
@@ -54,7 +54,7 @@ func occupy(t *testing.T, address, kind string) (end func()) {
 		}
 	case "silent connections":
 		for range 10 {
-			wires = append(wires, dialWire(t, address), sessionWire(t, address, servertest.Timeout))
+			wires = append(wires, servertest.DialWire(t, address), servertest.SessionWire(t, address, servertest.Timeout))
 		}
 	}
 	var busy sync.WaitGroup

@@ -44,18 +44,18 @@ type supervised struct {
 	*servertest.Ensemble
 	t         *testing.T
 	injectors map[int]*servertest.PanicInjector // by member id
-	wires     map[int]*wire
+	wires     map[int]*servertest.Wire
 }
 
 func newSupervised(t *testing.T, o servertest.Options) *supervised {
-	s := &supervised{t: t, injectors: map[int]*servertest.PanicInjector{}, wires: map[int]*wire{}}
+	s := &supervised{t: t, injectors: map[int]*servertest.PanicInjector{}, wires: map[int]*servertest.Wire{}}
 	o.Panics, o.Change = true, func(m *servertest.Member, o *server.Options) {
 		s.injectors[m.ID] = &servertest.PanicInjector{}
 		o.Wrap, o.Providers = s.injectors[m.ID].Wrap, []auth.Provider{actortest.Poison{}}
 	}
 	s.Ensemble = servertest.Start(t, o)
 	for _, m := range s.Members {
-		s.wires[m.ID] = sessionWire(t, m.Address(), servertest.Timeout)
+		s.wires[m.ID] = servertest.SessionWire(t, m.Address(), servertest.Timeout)
 	}
 	return s
 }
@@ -94,7 +94,7 @@ func (s *supervised) recovered(m *servertest.Member) {
 		return err
 	})
 	s.AwaitServing()
-	s.wires[m.ID] = sessionWire(s.t, m.Address(), servertest.Timeout)
+	s.wires[m.ID] = servertest.SessionWire(s.t, m.Address(), servertest.Timeout)
 }
 
 // restart restarts a member after the others have elected a leader. A new process that is part of the new leader's quorum has lost the
@@ -138,7 +138,7 @@ func (s *supervised) inject(victim *servertest.Member, kind string, start func()
 	}
 	for _, m := range s.Members {
 		_ = s.wires[m.ID].SetDeadline(time.Now().Add(servertest.Timeout)) // the connection may be older than one timeout
-		s.wires[m.ID].mustServe(fmt.Sprintf("the connection to %v after %s", m, what))
+		s.wires[m.ID].MustServe(fmt.Sprintf("the connection to %v after %s", m, what))
 	}
 }
 
@@ -268,7 +268,7 @@ func TestPanicsOfARepeatedRequestDisconnectNoClient(t *testing.T) {
 	}
 	for _, m := range s.Members {
 		_ = s.wires[m.ID].SetDeadline(time.Now().Add(servertest.Timeout)) // the connection may be older than one timeout
-		s.wires[m.ID].mustServe("a connection after the poisoned writes")
+		s.wires[m.ID].MustServe("a connection after the poisoned writes")
 	}
 	if m := leader.Metrics(); m["pipeline_rebuilds_total"] != 0 || m["actor_panics_total"] != 7 {
 		t.Errorf("%d rebuilds and %d panics", m["pipeline_rebuilds_total"], m["actor_panics_total"])

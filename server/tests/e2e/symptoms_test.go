@@ -22,8 +22,8 @@ func TestStatusNamesAConnectionLimit(t *testing.T) {
 	t.Parallel()
 	for key, code := range map[string]string{"maxClientCnxns": "address_connection_limit", "maxCnxns": "connection_limit"} {
 		m := servertest.Standalone(t, key+"=2")
-		sessionWire(t, m.Address(), servertest.Timeout)
-		last := sessionWire(t, m.Address(), servertest.Timeout)
+		servertest.SessionWire(t, m.Address(), servertest.Timeout)
+		last := servertest.SessionWire(t, m.Address(), servertest.Timeout)
 		found := findingsWith(statusReport(t, m), code)
 		if len(found) != 1 || !strings.Contains(found[0].Text, key+"=2") || strings.Contains(found[0].Text, "127.0.") != (key != "maxCnxns") {
 			t.Errorf("at %s: %+v", key, found)
@@ -36,8 +36,8 @@ func TestStatusNamesAConnectionLimit(t *testing.T) {
 func TestOperatorsAreAdmittedAtAConnectionLimit(t *testing.T) {
 	t.Parallel()
 	m := servertest.Standalone(t, "maxClientCnxns=1", "admin.viewers=ip:127.0.0.1") // macOS recognizes no local user on the client port
-	sessionWire(t, m.Address(), servertest.Timeout)
-	if r, err := dialWire(t, m.Address()).handshake(servertest.Timeout, 0, make([]byte, 16)); err == nil {
+	servertest.SessionWire(t, m.Address(), servertest.Timeout)
+	if r, err := servertest.DialWire(t, m.Address()).Open(servertest.Timeout); err == nil {
 		t.Fatalf("a session above the limit: %+v", r)
 	}
 	servertest.Await(t, "the status arrives through the client port", func() error {

@@ -193,7 +193,7 @@ func (c *campaign) readTree(ctx context.Context, withBallast bool) error {
 		}
 		for i, path := range part {
 			if r := replies[3*i]; r.Err == messages.ErrOK && (path != ballastDir || withBallast) {
-				for _, name := range jute.DecodeChildrenReply(&r.Body, messages.OpGetChildren2).Children {
+				for _, name := range jute.DecodeChildrenReply(r.Decoder(), messages.OpGetChildren2).Children {
 					paths = append(paths, messages.JoinPath(path, name))
 				}
 			}

@@ -88,7 +88,7 @@ func (g *ghosts) expired(ctx context.Context, end messages.TxnHeader) error {
 func (*ghosts) awaitExpiry(ctx context.Context, reader *modeltest.Session) error {
 	return servertest.Poll(ctx, "the abandoned sessions expire", func() error {
 		r, err := reader.Do(ctx, modeltest.Read(messages.OpGetChildren2, ghostDir))
-		if names := jute.DecodeChildrenReply(&r.Body, messages.OpGetChildren2).Children; len(names) > 0 {
+		if names := jute.DecodeChildrenReply(r.Decoder(), messages.OpGetChildren2).Children; len(names) > 0 {
 			return fmt.Errorf("%v still exist", names)
 		}
 		return err

@@ -3,16 +3,15 @@ package modeltest
 import (
 	"bufio"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -24,30 +23,20 @@ var ErrSessionLost = errors.New("the session has expired")
 //
 // A method that returns an error has closed the connection.
 type Session struct {
-	Name string
-	ID   messages.SessionID // 0 until a server has granted a session
-	Zxid messages.Zxid      // the highest in a reply; a server that is behind it refuses the next connection
+	jutetest.Session // its Zxid outlasts a connection, and a server that is behind it refuses the next one
+	Name             string
 
 	recorder         *Recorder
 	timeout, maxWait time.Duration
-	password         []byte
 	closing          bool // the client has sent closeSession
-	xid              int32
 
-	conn    net.Conn // nil while disconnected
-	in      *bufio.Reader
-	pending int
-}
-
-// Reply is the reply to a request.
-type Reply struct {
-	jute.ReplyHeader
-	Body jute.Decoder
+	conn net.Conn // nil while disconnected
+	in   *bufio.Reader
 }
 
 // NewSession returns a disconnected client. timeout is the session timeout that it requests, and maxWait limits each wait for a server.
 func (r *Recorder) NewSession(name string, timeout, maxWait time.Duration) *Session {
-	return &Session{Name: name, recorder: r, timeout: timeout, maxWait: maxWait}
+	return &Session{Session: jutetest.Session{AllowOlderZxid: true}, Name: name, recorder: r, timeout: timeout, maxWait: maxWait}
 }
 
 // Request returns the request with the given body.
@@ -74,7 +63,7 @@ func Read(op messages.OpCode, path string) guarantees.Request {
 func (s *Session) Connected() bool { return s.conn != nil }
 
 // Pending returns the number of requests whose replies have not been received on the current connection.
-func (s *Session) Pending() int { return s.pending }
+func (s *Session) Pending() int { return len(s.Waiting) }
 
 // Disconnect closes the connection, if there is one, without closing the session.
 func (s *Session) Disconnect() {
@@ -85,7 +74,9 @@ func (s *Session) Disconnect() {
 
 // Detach is like Disconnect, but leaves the connection open and returns it.
 func (s *Session) Detach() (conn net.Conn) {
-	conn, s.conn, s.pending = s.conn, nil, 0
+	conn = s.conn
+	s.conn = nil
+	s.Reset()
 	return conn
 }
 
@@ -109,29 +100,22 @@ func (s *Session) Connect(ctx context.Context, address string) error {
 // Handshake opens or resumes the session on a connection from Recorder.Dial. After ErrSessionLost, the next call opens a new session.
 func (s *Session) Handshake(ctx context.Context, conn net.Conn, address string) error {
 	s.conn, s.in = conn, bufio.NewReader(conn)
-	if s.ID == 0 {
-		s.password = make([]byte, messages.PasswordLength)
-	}
-	request := jute.ConnectRequest{
-		LastZxidSeen: s.Zxid, Timeout: int32(s.timeout.Milliseconds()), Session: s.ID, Password: s.password, HasReadOnly: true,
-	}
-	frame, start := jute.BeginFrame(nil)
-	if err := s.write(jute.EndFrame(request.Append(frame), start)); err != nil {
+	request := s.ConnectRequest(s.timeout)
+	if err := s.write(jutetest.Frame(request.Append(nil))); err != nil {
 		return err
 	}
 	frame, err := s.readFrame(ctx)
 	if err != nil {
 		return err
 	}
-	response, err := jute.DecodeConnectResponse(frame)
-	if err == nil && response.Timeout <= 0 {
-		err = fmt.Errorf("resume %v at %.4f: %w", s.ID, s.recorder.Now().Seconds(), ErrSessionLost)
-		s.ID, s.closing = 0, false
-	}
-	if err != nil {
+	if err := s.DecodeHandshake(frame); err != nil {
 		return s.check(err)
 	}
-	s.ID, s.password = response.Session, response.Password
+	if s.Rejected {
+		s.ID = 0
+		s.closing = false
+		return s.check(fmt.Errorf("resume %v at %.4f: %w", request.Session, s.recorder.Now().Seconds(), ErrSessionLost))
+	}
 	if login := s.recorder.ensemble.SASL(); login != nil {
 		err = client.Prove(ctx, conn, address, login, s.maxWait)
 	}
@@ -142,32 +126,26 @@ func (s *Session) Handshake(ctx context.Context, conn net.Conn, address string) 
 func (s *Session) Send(requests ...guarantees.Request) error {
 	var frames []byte
 	for _, r := range requests {
-		header := jute.RequestHeader{Xid: messages.XidAuth, Op: r.Op}
-		if r.Op != messages.OpAuth { // its reply can overtake others
-			s.xid++
-			s.pending++
-			header.Xid = s.xid
+		if r.Op == messages.OpAuth { // its reply can overtake others
+			frames = append(frames, jutetest.Request(messages.XidAuth, r.Op, r.Body)...)
+		} else {
+			frames = append(frames, s.Request(r.Op, r.Body)...)
 		}
 		s.closing = s.closing || r.Op == messages.OpCloseSession
-		frame, start := jute.BeginFrame(frames)
-		frames = jute.EndFrame(append(jute.AppendRequestHeader(frame, header), r.Body...), start)
 	}
 	return s.write(frames)
 }
 
 // Receive returns the next reply. It skips watch events and the replies to addAuth.
-func (s *Session) Receive(ctx context.Context) (r Reply, err error) {
+func (s *Session) Receive(ctx context.Context) (r jutetest.Reply, err error) {
 	for r.Xid <= 0 {
 		frame, err := s.readFrame(ctx)
 		if err != nil {
 			return r, err
 		}
-		r.Body = jute.NewDecoder(frame)
-		r.ReplyHeader = jute.DecodeReplyHeader(&r.Body)
-	}
-	s.pending--
-	if int64(r.Zxid) > 0 {
-		s.Zxid = max(s.Zxid, r.Zxid)
+		if r, err = s.Decode(frame); err != nil {
+			return r, s.check(err)
+		}
 	}
 	if r.Err == messages.ErrOK {
 		s.recorder.Answered.Add(1)
@@ -178,11 +156,11 @@ func (s *Session) Receive(ctx context.Context) (r Reply, err error) {
 }
 
 // Call sends the requests in one piece, and returns the replies to all pending requests.
-func (s *Session) Call(ctx context.Context, requests ...guarantees.Request) (replies []Reply, err error) {
+func (s *Session) Call(ctx context.Context, requests ...guarantees.Request) (replies []jutetest.Reply, err error) {
 	if err := s.Send(requests...); err != nil {
 		return nil, err
 	}
-	for s.pending > 0 {
+	for s.Pending() > 0 {
 		r, err := s.Receive(ctx)
 		if err != nil {
 			return nil, err
@@ -193,7 +171,7 @@ func (s *Session) Call(ctx context.Context, requests ...guarantees.Request) (rep
 }
 
 // Do is like Call, but treats an error code as an error and returns only the last reply.
-func (s *Session) Do(ctx context.Context, requests ...guarantees.Request) (last Reply, err error) {
+func (s *Session) Do(ctx context.Context, requests ...guarantees.Request) (last jutetest.Reply, err error) {
 	replies, err := s.Call(ctx, requests...)
 	for _, last = range replies {
 		if last.Err != messages.ErrOK {
@@ -216,15 +194,7 @@ func (s *Session) readFrame(ctx context.Context) ([]byte, error) {
 	conn := s.conn
 	conn.SetReadDeadline(time.Now().Add(s.maxWait))
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	var length uint32
-	if err := binary.Read(s.in, binary.BigEndian, &length); err != nil {
-		return nil, s.check(err)
-	}
-	if length > jute.DefaultFrameLimit {
-		return nil, s.check(fmt.Errorf("read a frame of %d bytes: %w", length, jute.ErrFrameLength))
-	}
-	frame := make([]byte, length)
-	_, err := io.ReadFull(s.in, frame)
+	frame, err := jutetest.ReadFrame(s.in, jute.DefaultFrameLimit)
 	return frame, s.check(err)
 }
 

@@ -1,13 +1,13 @@
 package mixed
 
 import (
-	"encoding/binary"
-	"io"
-	"net"
 	"sync"
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // A proxy forwards the connections of one participant, and records the watches that the server has confirmed. The four-letter words
@@ -18,73 +18,40 @@ type proxy struct {
 }
 
 func startProxy(t *testing.T, server string) *proxy {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = listener.Close() })
-	p := &proxy{address: listener.Addr().String()}
-	go func() {
-		for {
-			conn, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			go p.serve(conn, server)
-		}
-	}()
+	p := &proxy{}
+	p.address = servertest.NewFrameProxy(t, server, p.intercept).Address()
 	return p
 }
 
-func (p *proxy) serve(client net.Conn, address string) {
-	defer client.Close()
-	server, err := net.Dial("tcp", address)
-	if err != nil {
-		return
-	}
+func (p *proxy) intercept(*servertest.ProxyConn) servertest.Hooks {
 	var requested sync.Map // from xid to path
-	go func() {
-		defer server.Close()
-		forward(server, client, func(xid uint32, request []byte) {
-			if path := watchedPath(request); path != "" {
-				requested.Store(xid, path)
+	return servertest.Hooks{
+		Request: func(f servertest.Frame) []byte {
+			d := jute.NewDecoder(f.Body)
+			if h := jute.DecodeRequestHeader(&d); !f.Handshake {
+				if path := watchedPath(h.Op, &d); path != "" {
+					requested.Store(h.Xid, path)
+				}
 			}
-		})
-	}()
-	forward(client, server, func(xid uint32, _ []byte) {
-		if path, ok := requested.LoadAndDelete(xid); ok {
-			p.watched.Store(path, true)
-		}
-	})
-}
-
-// forward copies frames until a connection ends. It passes each frame after the handshake to inspect before it sends the frame.
-func forward(to io.Writer, from io.Reader, inspect func(xid uint32, rest []byte)) {
-	for handshake := true; ; handshake = false {
-		frame := make([]byte, 4)
-		if _, err := io.ReadFull(from, frame); err != nil {
-			return
-		}
-		frame = append(frame, make([]byte, binary.BigEndian.Uint32(frame))...)
-		if _, err := io.ReadFull(from, frame[4:]); err != nil {
-			return
-		}
-		if !handshake {
-			inspect(binary.BigEndian.Uint32(frame[4:]), frame[8:])
-		}
-		if _, err := to.Write(frame); err != nil {
-			return
-		}
+			return f.Body
+		},
+		Reply: func(f servertest.Frame) []byte {
+			if r, err := jutetest.DecodeReply(f.Body); err == nil && !f.Handshake {
+				if path, ok := requested.LoadAndDelete(r.Xid); ok {
+					p.watched.Store(path, true)
+				}
+			}
+			return f.Body
+		},
 	}
 }
 
-// watchedPath returns the path on which a request sets a watch, or "". The request starts with its operation code.
-func watchedPath(request []byte) string {
-	switch op := messages.OpCode(binary.BigEndian.Uint32(request)); op {
+// watchedPath returns the path on which a request sets a watch, or "".
+func watchedPath(op messages.OpCode, record *jute.Decoder) string {
+	switch op {
 	case messages.OpExists, messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2, messages.OpAddWatch:
-		end := 8 + binary.BigEndian.Uint32(request[4:])
-		if op == messages.OpAddWatch || request[end] != 0 {
-			return string(request[8:end])
+		if path := record.String(); op == messages.OpAddWatch || record.Bool() {
+			return path
 		}
 	}
 	return ""
