@@ -3,12 +3,12 @@ package stages
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -32,116 +32,100 @@ func parseJSON(data []byte) (*document, error) {
 		return nil, errors.New("invalid JSON: the value is not valid UTF-8")
 	}
 	var doc document
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.UseNumber()
-	var syntax *json.SyntaxError
-	if err := decoder.Decode(&doc.value); errors.As(err, &syntax) {
-		if strings.HasPrefix(err.Error(), "invalid escape sequence") { // the message quotes the characters after the backslash
-			err = errors.New("invalid escape sequence in a string")
-		}
-		return nil, fmt.Errorf("invalid JSON at byte %d: %w", syntax.Offset, err)
-	} else if err != nil {
-		return nil, errors.New("invalid JSON: unexpected end of the value")
+	var err error
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(data))
+	if doc.value, err = doc.read(decoder); err != nil {
+		return nil, syntaxError(data, err)
 	}
 	if rest := bytes.TrimLeft(data[decoder.InputOffset():], " \t\r\n"); len(rest) > 0 {
 		return nil, fmt.Errorf("invalid JSON at byte %d: unexpected data after the value", len(data)-len(rest)+1)
 	}
-	if at, err := doc.scan(data); err != nil {
-		return nil, fmt.Errorf("invalid JSON at byte %d: %w", at+1, err)
-	}
 	return &doc, nil
 }
 
-// scan makes the checks that encoding/json omits, on a text with valid syntax. It returns the offset of the first problem.
-func (d *document) scan(data []byte) (int, error) {
-	var open []map[string]bool // the keys of each enclosing array or object
-	var lastString []byte
-	var n int // length of the token at i
-	for i := 0; i < len(data); i += n {
-		var err error
-		n = 1
-		switch c := data[i]; {
-		case c == '{' || c == '[':
-			open = append(open, nil)
-			if d.depth = max(d.depth, len(open)); d.depth > maxDepth {
-				err = fmt.Errorf("more than %d levels of nesting", maxDepth)
-			}
-		case c == '}' || c == ']':
-			open = open[:len(open)-1]
-		case c == '"':
-			n, err = scanString(data[i:])
-			lastString = data[i : i+n]
-		case c == ':':
-			err = addKey(&open[len(open)-1], lastString)
-		case c >= '0' && c <= '9':
-			n, err = scanNumber(data[i:])
-		}
-		if err != nil {
-			return i, err
-		}
+// read returns the next value. The decoder rejects duplicate keys and unpaired surrogates.
+func (d *document) read(decoder *jsontext.Decoder) (any, error) {
+	token, err := decoder.ReadToken()
+	if err != nil {
+		return nil, err
 	}
-	return 0, nil
+	d.depth = max(d.depth, decoder.StackDepth())
+	if d.depth > maxDepth {
+		return nil, &jsontext.SyntacticError{ByteOffset: decoder.InputOffset() - 1, Err: fmt.Errorf("more than %d levels of nesting", maxDepth)}
+	}
+	switch token.Kind() {
+	case jsontext.KindBeginObject:
+		return d.readObject(decoder)
+	case jsontext.KindBeginArray:
+		return d.readArray(decoder)
+	case jsontext.KindString:
+		return token.String(), nil
+	case jsontext.KindNumber:
+		number := token.String()
+		if err := checkNumber(number); err != nil {
+			return nil, &jsontext.SyntacticError{ByteOffset: decoder.InputOffset() - int64(len(number)), Err: err}
+		}
+		return json.Number(number), nil
+	case jsontext.KindTrue, jsontext.KindFalse:
+		return token.Bool(), nil
+	default:
+		return nil, nil // null
+	}
 }
 
-func addKey(keys *map[string]bool, literal []byte) error {
-	key := string(literal[1 : len(literal)-1])
-	if bytes.IndexByte(literal, '\\') >= 0 {
-		var unescaped string
-		if err := json.Unmarshal(literal, &unescaped); err != nil {
-			return err
+func (d *document) readObject(decoder *jsontext.Decoder) (map[string]any, error) {
+	object := map[string]any{}
+	for {
+		token, err := decoder.ReadToken()
+		if err != nil || token.Kind() == jsontext.KindEndObject {
+			return object, err
 		}
-		key = unescaped
+		key := token.String()
+		if object[key], err = d.read(decoder); err != nil {
+			return nil, err
+		}
 	}
-	if (*keys)[key] {
-		return fmt.Errorf("duplicate key %s", quote(key))
+}
+
+func (d *document) readArray(decoder *jsontext.Decoder) ([]any, error) {
+	array := []any{}
+	for decoder.PeekKind() != jsontext.KindEndArray {
+		element, err := d.read(decoder)
+		if err != nil {
+			return nil, err
+		}
+		array = append(array, element)
 	}
-	if *keys == nil {
-		*keys = map[string]bool{}
+	_, err := decoder.ReadToken()
+	return array, err
+}
+
+func checkNumber(number string) error {
+	if len(strings.TrimPrefix(number, "-")) > maxNumberBytes {
+		return fmt.Errorf("the number has more than %d characters", maxNumberBytes)
 	}
-	(*keys)[key] = true
+	if e := strings.IndexAny(number, "eE"); e >= 0 {
+		if exponent, err := strconv.Atoi(number[e+1:]); err != nil || exponent > maxExponent || exponent < -maxExponent {
+			return fmt.Errorf("the number's exponent is not between -%d and %d", maxExponent, maxExponent)
+		}
+	}
 	return nil
 }
 
-// scanString returns the length of the string literal at the start of data.
-func scanString(data []byte) (int, error) {
-	const escapeLength = len(`\u0000`)
-	i := 1
-	for data[i] != '"' {
-		switch {
-		case data[i] != '\\':
-			i++
-		case !utf16.IsSurrogate(escapedRune(data[i:])):
-			i += 2
-		case utf16.DecodeRune(escapedRune(data[i:]), escapedRune(data[i+escapeLength:])) == unicode.ReplacementChar:
-			return 0, errors.New("the string contains an unpaired surrogate")
-		default:
-			i += 2 * escapeLength
-		}
+// syntaxError describes an error of read.
+func syntaxError(data []byte, err error) error {
+	syntax, ok := errors.AsType[*jsontext.SyntacticError](err)
+	if !ok || errors.Is(err, io.ErrUnexpectedEOF) {
+		return errors.New("invalid JSON: unexpected end of the value")
 	}
-	return i + 1, nil
-}
-
-// escapedRune returns the value of the \u escape at the start of data, or 0 if there is none.
-func escapedRune(data []byte) rune {
-	if !bytes.HasPrefix(data, []byte(`\u`)) {
-		return 0
+	cause := syntax.Err
+	switch {
+	case errors.Is(cause, jsontext.ErrDuplicateName):
+		cause = fmt.Errorf("duplicate key %s", quote(syntax.JSONPointer.LastToken()))
+	case bytes.HasPrefix(data[syntax.ByteOffset:], []byte(`\`)): // the decoder's message quotes the characters that follow
+		cause = errors.New("invalid escape sequence or unpaired surrogate")
 	}
-	r, _ := strconv.ParseUint(string(data[2:6]), 16, 16) // the decoder has checked the digits
-	return rune(r)
-}
-
-// scanNumber returns the length of the unsigned number at the start of data.
-func scanNumber(data []byte) (int, error) {
-	n := len(data) - len(bytes.TrimLeft(data, "0123456789.eE+-"))
-	if n > maxNumberBytes {
-		return 0, fmt.Errorf("the number has more than %d characters", maxNumberBytes)
-	}
-	if e := bytes.IndexAny(data[:n], "eE"); e >= 0 {
-		if exponent, err := strconv.Atoi(string(data[e+1 : n])); err != nil || exponent > maxExponent || exponent < -maxExponent {
-			return 0, fmt.Errorf("the number's exponent is not between -%d and %d", maxExponent, maxExponent)
-		}
-	}
-	return n, nil
+	return fmt.Errorf("invalid JSON at byte %d: %w", syntax.ByteOffset+1, cause)
 }
 
 // quote formats a name for a reason.
