@@ -2,58 +2,35 @@ package machine
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // readProcesses returns the CPU time of every other live user process, or nil if /proc cannot be read.
 func readProcesses() map[process]time.Duration {
-	entries, err := os.ReadDir("/proc")
+	procs, err := procfs.AllProcs()
 	if err != nil {
 		return nil
 	}
-	all := make(map[process]time.Duration, len(entries))
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil || pid == os.Getpid() {
-			continue
-		}
-		stat, err := os.ReadFile("/proc/" + e.Name() + "/stat")
-		if err != nil {
-			continue // the process has exited
-		}
-		if started, cpu, ok := parseBystander(stat); ok {
-			all[process{pid, started}] = cpu
+	all := make(map[process]time.Duration, len(procs))
+	for _, p := range procs {
+		if stat, err := p.Stat(); err == nil && p.PID != os.Getpid() && isLiveUserProcess(stat) { // after an error, the process has exited
+			all[process{p.PID, int64(stat.Starttime)}] = seconds(stat.CPUTime())
 		}
 	}
 	return all
 }
 
-// parseStat parses /proc/PID/stat. It rejects kernel threads, and exiting processes, whose sockets are already closed.
-func parseBystander(stat []byte) (started int64, cpu time.Duration, ok bool) {
-	const (
-		flags, user, system, start = 9 - 3, 14 - 3, 15 - 3, 22 - 3 // field numbers of proc(5), counted after the name
-		exiting, kernelThread      = 0x4, 0x200000
-		tick                       = 10 * time.Millisecond
-	)
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	if len(fields) <= start {
-		return 0, 0, false
-	}
-	var n [start + 1]int64
-	for _, i := range []int{flags, user, system, start} {
-		var err error
-		if n[i], err = strconv.ParseInt(fields[i], 10, 64); err != nil {
-			return 0, 0, false
-		}
-	}
-	return n[start], time.Duration(n[user]+n[system]) * tick, n[flags]&(exiting|kernelThread) == 0
+// isLiveUserProcess returns false for kernel threads, and for exiting processes, whose sockets are already closed.
+func isLiveUserProcess(stat procfs.ProcStat) bool {
+	const exiting, kernelThread = 0x4, 0x200000
+	return stat.Flags&(exiting|kernelThread) == 0
 }
 
 // mayServe reports whether a process listens on a TCP port, or cannot be inspected.

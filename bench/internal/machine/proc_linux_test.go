@@ -4,7 +4,8 @@ import (
 	"net"
 	"os"
 	"testing"
-	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 func TestListeningProcessMayServe(t *testing.T) {
@@ -24,11 +25,20 @@ func TestListeningProcessMayServe(t *testing.T) {
 	}
 }
 
-func TestParseBystander(t *testing.T) {
-	for flags, want := range map[string]bool{"4194304": true, "2129984": false, "4194308": false, "x": false} {
-		started, cpu, ok := parseBystander([]byte("42 (a b) c) S 1 42 42 0 -1 " + flags + " 100 0 0 0 250 50 0 0 20 0 9 0 12345 1000000 300"))
-		if ok != want || ok && (started != 12345 || cpu != 3*time.Second) {
-			t.Errorf("flags %s: got %d, %v, %v", flags, started, cpu, ok)
+func TestIsLiveUserProcess(t *testing.T) {
+	for flags, want := range map[uint]bool{4194304: true, 2129984: false, 4194308: false} {
+		if got := isLiveUserProcess(procfs.ProcStat{Flags: flags}); got != want {
+			t.Errorf("flags %d: got %v", flags, got)
 		}
+	}
+}
+
+func TestReadProcessesOmitsThisProcess(t *testing.T) {
+	found := map[int]bool{}
+	for p := range readProcesses() {
+		found[p.pid] = true
+	}
+	if found[os.Getpid()] || !found[os.Getppid()] {
+		t.Errorf("got %v, want process %d but not %d", found, os.Getppid(), os.Getpid())
 	}
 }

@@ -1,86 +1,50 @@
 package machine
 
 import (
-	"bytes"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
-// tickDuration is the unit of the CPU times in /proc, the same on every Linux
-// that Go runs on.
-const tickDuration = 10 * time.Millisecond
+// seconds converts a CPU time of procfs. The kernel reports multiples of 10 ms.
+func seconds(s float64) time.Duration {
+	return time.Duration(s * float64(time.Second)).Round(time.Millisecond)
+}
 
 // Read reads what the process pid has used so far.
 func Read(pid int) (Usage, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	var stat procfs.ProcStat
+	p, err := procfs.NewProc(pid)
+	if err == nil {
+		stat, err = p.Stat()
+	}
 	if err != nil {
 		return Usage{}, fmt.Errorf("read the usage of process %d: %w", pid, err)
 	}
-	u, err := parseStat(stat, int64(os.Getpagesize()))
-	if err != nil {
-		return Usage{}, fmt.Errorf("read the usage of process %d: %w", pid, err)
-	}
-	return u, nil
+	return Usage{CPU: seconds(stat.CPUTime()), RSSBytes: int64(stat.ResidentMemory())}, nil
 }
 
-// parseStat reads fields 14, 15 and 24 of /proc/PID/stat. The second field, the
-// program's name, may hold anything, so counting starts behind its last ")".
-func parseStat(stat []byte, pageBytes int64) (Usage, error) {
-	const utime, stime, rss = 14 - 3, 15 - 3, 24 - 3
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	if len(fields) <= rss {
-		return Usage{}, fmt.Errorf("%d fields, want more than %d", len(fields), rss)
-	}
-	var n [3]int64
-	for i, f := range []int{utime, stime, rss} {
-		v, err := strconv.ParseInt(fields[f], 10, 64)
-		if err != nil {
-			return Usage{}, fmt.Errorf("field %d: %w", f+3, err)
-		}
-		n[i] = v
-	}
-	return Usage{CPU: time.Duration(n[0]+n[1]) * tickDuration, RSSBytes: n[2] * pageBytes}, nil
-}
-
-// readMachine reads the first line of /proc/stat.
+// readMachine reads the times of all CPUs.
 func readMachine() (Machine, bool) {
-	stat, err := os.ReadFile("/proc/stat")
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
 		return Machine{}, false
 	}
-	return parseMachine(stat)
+	stat, err := proc.Stat()
+	return machineOf(stat.CPUTotal), err == nil
 }
 
-// parseMachine sums the busy and the idle times. The guests' times,
-// which come after steal, are contained in the users'.
-func parseMachine(stat []byte) (Machine, bool) {
-	const user, idle, iowait, steal = 1, 4, 5, 8
-	line, _, _ := bytes.Cut(stat, []byte("\n"))
-	fields := strings.Fields(string(line))
-	if len(fields) <= steal || fields[0] != "cpu" {
-		return Machine{}, false
+// machineOf sums the busy and the idle times. The guests' times are contained in the users'.
+func machineOf(cpu procfs.CPUStat) Machine {
+	return Machine{
+		Busy:  seconds(cpu.User + cpu.Nice + cpu.System + cpu.IRQ + cpu.SoftIRQ + cpu.Steal),
+		Idle:  seconds(cpu.Idle + cpu.Iowait),
+		Steal: seconds(cpu.Steal),
 	}
-	var m Machine
-	for i := user; i <= steal; i++ {
-		v, err := strconv.ParseInt(fields[i], 10, 64)
-		if err != nil {
-			return Machine{}, false
-		}
-		if i == idle || i == iowait {
-			m.Idle += time.Duration(v) * tickDuration
-			continue
-		}
-		m.Busy += time.Duration(v) * tickDuration
-		if i == steal {
-			m.Steal = time.Duration(v) * tickDuration
-		}
-	}
-	return m, true
 }
 
 // ThreadCPU returns a function that tells the CPU used by the calling thread.

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -214,13 +215,12 @@ func TestCurrentEpoch(t *testing.T) {
 	}
 }
 
-func TestProcessStat(t *testing.T) {
-	cpu, pages := parseProcessStat("17 (a) b (c)) S 1 17 17 0 -1 4194304 9 0 0 0 120 30 0 0 20 0 9 0 5 999 4321 18 1 1")
-	if cpu != 1500*time.Millisecond || pages != 4321 {
-		t.Errorf("read as %v and %d pages", cpu, pages)
+func TestProcessUse(t *testing.T) {
+	if _, memory := processUse(os.Getpid()); (memory > 1<<20) != (runtime.GOOS == "linux") {
+		t.Errorf("this process uses %d bytes", memory)
 	}
-	if cpu, pages := parseProcessStat("17 (a"); cpu != 0 || pages != 0 {
-		t.Error("half a line says nothing")
+	if cpu, memory := processUse(1 << 30); cpu != 0 || memory != 0 {
+		t.Errorf("a process that does not exist uses %v and %d bytes", cpu, memory)
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/procfs"
+
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 )
 
@@ -64,13 +66,10 @@ func (l ensembleLayout) serving() (map[int]int, error) {
 // commandLines returns the command line of every process on this machine by pid, with arguments separated by spaces.
 func commandLines() (map[int]string, error) {
 	all := map[int]string{}
-	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
-	if err == nil && len(files) > 0 {
-		for _, file := range files {
-			pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
-			line, gone := os.ReadFile(file)
-			if err == nil && gone == nil {
-				all[pid] = strings.TrimSpace(strings.ReplaceAll(string(line), "\x00", " "))
+	if procs, err := procfs.AllProcs(); err == nil && len(procs) > 0 {
+		for _, p := range procs {
+			if args, err := p.CmdLine(); err == nil { // otherwise the process has exited
+				all[p.PID] = strings.Join(args, " ")
 			}
 		}
 		return all, nil

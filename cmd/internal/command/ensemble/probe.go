@@ -3,13 +3,13 @@ package ensemble
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"net/http"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/troupekeeper/troupe/messages/srvr"
 	"github.com/troupekeeper/troupe/server/client"
@@ -137,26 +137,10 @@ func (s serverSample) view(before serverSample, v serverView) serverView {
 
 // processUse reads what a process takes of the machine where the system tells it in files, as Linux does; else zeros.
 func processUse(pid int) (cpu time.Duration, memory int64) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	p, err := procfs.NewProc(pid)
 	if err != nil {
 		return 0, 0
 	}
-	cpu, pages := parseProcessStat(string(stat))
-	return cpu, pages * int64(os.Getpagesize())
-}
-
-// parseProcessStat takes processor time and resident pages out of a line of /proc/<pid>/stat. Times are in hundredths of
-// a second there on every Linux of today.
-func parseProcessStat(line string) (cpu time.Duration, pages int64) {
-	// The name stands in brackets and may hold anything; field 3 is the first behind it.
-	f := strings.Fields(line[strings.LastIndexByte(line, ')')+1:])
-	const user, system, resident = 14 - 3, 15 - 3, 24 - 3
-	if len(f) <= resident {
-		return 0, 0
-	}
-	number := func(i int) int64 {
-		n, _ := strconv.ParseInt(f[i], 10, 64)
-		return n
-	}
-	return time.Duration(number(user)+number(system)) * (time.Second / 100), number(resident)
+	stat, _ := p.Stat() // zero if the process has exited
+	return time.Duration(stat.CPUTime() * float64(time.Second)), int64(stat.ResidentMemory())
 }

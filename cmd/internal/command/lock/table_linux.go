@@ -1,11 +1,12 @@
 package lock
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // processTable returns at least the descendants of reaper, or all processes if reaper is 0. It returns nil if /proc is missing, or
@@ -17,12 +18,10 @@ func processTable(reaper int) (table []entry) {
 	if _, err := os.Stat("/proc/thread-self/children"); err == nil && reaper != 0 { // an optional feature of the kernel
 		return descendants(reaper)
 	}
-	files, _ := os.ReadDir("/proc") // a partial list is still useful
-	for _, file := range files {
-		if pid, err := strconv.Atoi(file.Name()); err == nil {
-			if e, ok := readEntry(pid); ok {
-				table = append(table, e)
-			}
+	all, _ := procfs.AllProcs() // /proc exists
+	for _, p := range all {
+		if e, ok := readEntry(p.PID); ok {
+			table = append(table, e)
 		}
 	}
 	return table
@@ -61,18 +60,13 @@ func childrenOf(pid int) (children []int) {
 
 // readEntry returns false if the process does not exist or is hidden.
 func readEntry(pid int) (entry, bool) {
-	const state, parent, group, threads, start = 0, 1, 2, 17, 19 // positions after the name, which can contain any character
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	if err != nil || len(fields) <= start {
+	p, err := procfs.NewProc(pid)
+	if err != nil {
 		return entry{}, false
 	}
-	number := func(i int) int64 {
-		n, _ := strconv.ParseInt(fields[i], 10, 64) // the kernel writes valid numbers
-		return n
-	}
+	stat, err := p.Stat()
 	return entry{
-		identity: identity{pid, number(start)}, parent: int(number(parent)), group: int(number(group)),
-		zombie: fields[state] == "Z" && number(threads) <= 1, // the state is only that of the main thread
-	}, true
+		identity: identity{pid, int64(stat.Starttime)}, parent: stat.PPID, group: stat.PGRP,
+		zombie: stat.State == "Z" && stat.NumThreads <= 1, // the state is only that of the main thread
+	}, err == nil
 }
