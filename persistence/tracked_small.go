@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
@@ -100,7 +100,7 @@ func (v *verifier) verifyLogEnd(now int64, fsys disk.FS) {
 }
 
 func validID(s []byte) bool {
-	first, _, _ := strings.Cut(string(text.DecodeText(s)), "\n")
+	first, _, _ := strings.Cut(string(textfile.ToUTF8(s)), "\n")
 	id, err := strconv.Atoi(strings.TrimSpace(first))
 	return err == nil && id >= 0 && id <= messages.MaxServerID
 }

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/internal/logend"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
@@ -202,7 +202,7 @@ func (s *Store) StoredID() (id int, ok bool) {
 	if f == nil {
 		return 0, false
 	}
-	first, _, _ := strings.Cut(string(text.DecodeText(f.contents)), "\n")
+	first, _, _ := strings.Cut(string(textfile.ToUTF8(f.contents)), "\n")
 	id, err := strconv.Atoi(strings.TrimSpace(first))
 	return id, err == nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/backup/archive"
 	"github.com/troupekeeper/troupe/persistence/backup/encryption"
 	"github.com/troupekeeper/troupe/persistence/bucket"
@@ -227,9 +228,9 @@ func (k *fileCheck) security(s *Server) {
 		k.add(err)
 	}
 	if path := c.SASL.InitialUsers; path != "" {
-		str, err := limited.ReadFile(path, limited.Text)
+		str, err := limited.ReadText(path, limited.Text)
 		if err == nil {
-			_, err = users.Parse([]byte(text.DecodeSecret(str)))
+			_, err = users.Parse([]byte(textfile.TrimSecret(str)))
 		}
 		k.key("users.initialFile", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
@@ -53,7 +54,7 @@ func readResults[T any](c *cobra.Command, name string, read func(name string, in
 	if in.Size() > maxBytes {
 		return none, fmt.Errorf("read %s: file too large: the maximum is %s", in.Name, text.FormatSize(maxBytes))
 	}
-	return read(in.Name, text.NewTextReader(in.Reader(c.Context())))
+	return read(in.Name, textfile.NewReader(in.Reader(c.Context())))
 }
 
 // stdoutTaken reports whether --json, --html or --png replaces the text on standard output.

@@ -15,6 +15,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // maxErrorRunes limits the text that a store can put into logs and status reports.
@@ -37,7 +39,7 @@ func (e *storeError) Unwrap() error { return e.kind }
 func describe(operation, name string, err error) *storeError {
 	s := reason(err)
 	for _, variable := range []string{"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_CONTAINER_AUTHORIZATION_TOKEN"} {
-		if secret := text.DecodeSecret(os.Getenv(variable)); len(secret) >= 8 { // a shorter value would match ordinary words
+		if secret := textfile.TrimSecret(os.Getenv(variable)); len(secret) >= 8 { // a shorter value would match ordinary words
 			s = strings.ReplaceAll(s, secret, "***")
 		}
 	}

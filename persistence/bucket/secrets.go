@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -22,7 +22,7 @@ func decodeVariables(o *config.LoadOptions) error {
 	}
 	keys := env.Credentials
 	for _, secret := range []*string{&keys.AccessKeyID, &keys.SecretAccessKey, &keys.SessionToken} {
-		*secret = text.DecodeSecret(*secret)
+		*secret = textfile.TrimSecret(*secret)
 	}
 	if keys != env.Credentials && keys.HasKeys() {
 		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return keys, nil })
@@ -35,7 +35,7 @@ func decodeVariables(o *config.LoadOptions) error {
 	}
 	bundle, unreadable := limited.ReadFile(env.CustomCABundle, limited.Text) // the library reports the error
 	if unreadable == nil {
-		o.CustomCABundle = bytes.NewReader(text.DecodeText(bundle))
+		o.CustomCABundle = bytes.NewReader(textfile.ToUTF8(bundle))
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
@@ -75,7 +75,7 @@ func CheckFile(name string, contents []byte) error {
 	if m := dataName.FindStringSubmatch(filepath.Base(name)); m != nil {
 		return fmt.Errorf("%s is a %s of ClickHouse Keeper, which Troupe cannot read: %s; %w", name, m[1]+m[2], dataRemedy, ErrFound)
 	}
-	text := bytes.TrimSpace(text.DecodeText(contents))
+	text := bytes.TrimSpace(textfile.ToUTF8(contents))
 	xml := bytes.HasPrefix(text, []byte("<"))
 	switch {
 	case xml && xmlKeeper.Match(text), !xml && yamlKeeper.Match(text):

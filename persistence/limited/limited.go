@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // Size limits in bytes.
@@ -24,4 +26,16 @@ func ReadFile(name string, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("read %s: file too large: the maximum is %d bytes", name, limit)
 	}
 	return data, err
+}
+
+// ReadText is like ReadFile, but decodes the contents with textfile.Decode.
+func ReadText(name string, limit int64) ([]byte, error) {
+	data, err := ReadFile(name, limit)
+	if err != nil {
+		return nil, err
+	}
+	if data, err = textfile.Decode(data); err != nil {
+		return nil, fmt.Errorf("read %s: %w", name, err)
+	}
+	return data, nil
 }

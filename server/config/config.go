@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/limited"
@@ -230,11 +230,14 @@ func (l *loader) gather() {
 	l.add(l.defaultEntries())
 	l.add(l.jvmEntries(scripts))
 	if l.in.path != "" {
-		if l.utf16 = text.IsUTF16(l.in.text); l.utf16 {
+		if l.utf16 = textfile.IsUTF16(l.in.text); l.utf16 {
 			l.warnings = append(l.warnings, Warning{Source: l.in.path,
 				Text: "the file is encoded as UTF-16 (called Unicode by some editors), which ZooKeeper cannot read; save it as UTF-8"})
 		}
-		l.in.text = text.DecodeText(l.in.text)
+		var err error
+		if l.in.text, err = textfile.Decode(l.in.text); err != nil {
+			l.problems = append(l.problems, Problem{Source: l.in.path, Text: err.Error()})
+		}
 		entries, problems := parseProperties(l.in.path, l.in.text)
 		l.problems = append(l.problems, problems...)
 		l.cfg.Text = redactText(l.in.text, entries)
@@ -385,3 +388,12 @@ func (c *Config) ClientListen() string {
 const fileMax = 1 << 20
 
 func readFile(path string) ([]byte, error) { return limited.ReadFile(path, fileMax) }
+
+// readText reads and decodes a text file.
+func (in *sources) readText(path string) ([]byte, error) {
+	data, err := in.readFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return textfile.Decode(data)
+}

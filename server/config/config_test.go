@@ -226,6 +226,22 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 	}
 }
 
+func TestFilesWithNULBytesAreRejected(t *testing.T) {
+	for _, name := range []string{"/zoo.cfg", "/zoo.cfg.dynamic.1a", "/java.env"} {
+		files := memoryFiles{
+			"/zoo.cfg":            "dataDir=/d\ninitLimit=5\nsyncLimit=2\ndynamicConfigFile=/zoo.cfg.dynamic.1a\n",
+			"/d/myid":             "2\n",
+			"/zoo.cfg.dynamic.1a": "server.1=a:1:2;3\nserver.2=b:1:2;4\nserver.3=c:1:2;5\n",
+			"/java.env":           "SERVER_JVMFLAGS=-Dzookeeper.snapCount=7\n",
+		}
+		files[name] = strings.ReplaceAll(files[name], "", "\x00")[1:] // UTF-16 without a byte order mark
+		_, _, err := load(sources{path: "/zoo.cfg", text: []byte(files["/zoo.cfg"]), readFile: files.read})
+		if got := fmt.Sprint(err); !strings.Contains(got, name) || !strings.Contains(got, "contains NUL bytes") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestLoadConfigReadsDisk(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {

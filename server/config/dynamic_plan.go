@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // fileChange is one file as it is to be. Changes are made in order, each durable before the next, and each is whole or not
@@ -59,12 +59,13 @@ func planActivation(s staticSide, m messages.Membership) ([]fileChange, error) {
 // turnTo is the text of the main file that names a dynamic file. Everything about members goes; so does the client port, if
 // the membership has it, for it may be said once only. Comments and all other lines stay where they are.
 func (s staticSide) turnTo(dynamic string, m messages.Membership) (string, error) {
-	entries, problems := parseProperties(s.path, s.text)
+	decoded := textfile.ToUTF8(s.text)
+	entries, problems := parseProperties(s.path, decoded)
 	if len(problems) > 0 {
 		return "", &Error{Problems: problems}
 	}
 	self, _ := m.Member(s.self)
-	lines := splitLines(string(text.DecodeText(s.text)))
+	lines := splitLines(string(decoded))
 	gone := make([]bool, len(lines))
 	place, ported := -1, false
 	for _, e := range entries {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // Names of environment variables. A key becomes a variable by cutting it at dots and before capital letters, joining the
@@ -82,7 +82,7 @@ func (l *loader) envEntries(prefix string) []sourceEntry {
 	}
 	var entries []sourceEntry
 	for _, name := range slices.Sorted(maps.Keys(l.env)) {
-		value := strings.TrimSpace(text.DecodeSecret(l.env[name]))
+		value := strings.TrimSpace(textfile.TrimSecret(l.env[name]))
 		rest, ours := strings.CutPrefix(name, prefix)
 		if !ours || value == "" || isQuietVariable(name) {
 			continue

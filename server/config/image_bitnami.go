@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // bitnamiVariables are variables that only Bitnami's image reads, in addition to most of imageVariables.
@@ -97,11 +97,11 @@ func bitnamiKey(rest string) string {
 // imageValue returns the value of an environment variable. As in Bitnami's image, a readable file named by NAME_FILE overrides it.
 func (l *loader) imageValue(name string) string {
 	if path := strings.TrimSpace(l.env[name+"_FILE"]); path != "" {
-		if s, err := l.in.readFile(path); err == nil {
-			return strings.TrimSpace(text.DecodeSecret(s))
+		if s, err := l.in.readText(path); err == nil {
+			return strings.TrimSpace(textfile.TrimSecret(s))
 		}
 	}
-	return strings.TrimSpace(text.DecodeSecret(l.env[name]))
+	return strings.TrimSpace(textfile.TrimSecret(l.env[name]))
 }
 
 // readJVMFlagsFile sets JVMFLAGS from the file that JVMFLAGS_FILE names.
@@ -154,7 +154,7 @@ var essentialVariable = regexp.MustCompile(`^(JVMFLAGS|ZOO_(SERVERS|SERVER_USERS
 
 // fromFile reads the file named by a variable that ends in _FILE. Bitnami's image passes passwords this way.
 func (l *loader) fromFile(name, path string, origin sourcePlace) (value string, ok bool) {
-	s, err := l.in.readFile(path)
+	s, err := l.in.readText(path)
 	// Bitnami's image skips a missing file too, but its user may have had a permission that this server lacks.
 	if err != nil && essentialVariable.MatchString(name) && (!errors.Is(err, fs.ErrNotExist) || name == "ZOO_SERVERS" && l.env[name] == "") {
 		l.problems = append(l.problems, Problem{Source: origin.String(), Text: fmt.Sprintf("cannot read the file (%v), and without %s the "+
@@ -165,5 +165,5 @@ func (l *loader) fromFile(name, path string, origin sourcePlace) (value string, 
 		l.warn(origin, "", fmt.Sprintf("%s is not set because the file cannot be read: %v", name, err))
 		return "", false
 	}
-	return strings.TrimSpace(text.DecodeSecret(s)), true
+	return strings.TrimSpace(textfile.TrimSecret(s)), true
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/server/config/shellenv"
 )
 
@@ -144,7 +144,7 @@ func (l *loader) acceptShared(entry sourceEntry, key *keyRow, all []javaValue) b
 
 // allSettings returns the text of all sources. It shows whether a feature may be in use before the sources have been merged.
 func (l *loader) allSettings(all []javaValue) string {
-	lines := slices.Concat([]string{string(text.DecodeText(l.in.text))}, l.in.env, slices.Collect(maps.Keys(l.in.flags)))
+	lines := slices.Concat([]string{string(textfile.ToUTF8(l.in.text))}, l.in.env, slices.Collect(maps.Keys(l.in.flags)))
 	for _, v := range all {
 		lines = append(lines, v.words...)
 	}
@@ -154,14 +154,14 @@ func (l *loader) allSettings(all []javaValue) string {
 // foreignLoginFile returns the reason why a JAAS file is not this server's, or "" if it may be. The file is only searched for the names
 // of the server's sections, so that a syntax error in the server's own file is reported when the file is parsed.
 func (l *loader) foreignLoginFile(path string, all []javaValue) string {
-	s, err := l.in.readFile(loginFilePrefix.ReplaceAllString(path, ""))
+	s, err := l.in.readText(loginFilePrefix.ReplaceAllString(path, ""))
 	settings := l.allSettings(all)
 	switch {
 	case sectionKey.MatchString(settings):
 	case strings.Contains(path, "%") || strings.Contains(path, "${"): // The login package resolves URL escapes and properties.
 	case errors.Is(err, fs.ErrNotExist) && !strings.Contains(settings, saslProvider):
 		return "the file does not exist"
-	case err == nil && !serverSection.Match(text.DecodeText(s)):
+	case err == nil && !serverSection.Match(s):
 		return "the file has no section named Server, QuorumServer or QuorumLearner"
 	}
 	return ""

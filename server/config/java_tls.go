@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/config/shellenv"
 )
@@ -81,13 +80,13 @@ func (l *loader) readSecurityFile() {
 		return
 	}
 	path := shellenv.Resolve(loginFilePrefix.ReplaceAllString(option.value, ""))
-	s, err := l.in.readFile(path)
+	s, err := l.in.readText(path)
 	if err != nil {
 		option.value = err.Error()
 		l.javaSecurity[securityFile] = option
 		return
 	}
-	found, _ := properties.Parse(text.DecodeText(s))
+	found, _ := properties.Parse(s)
 	for _, e := range found {
 		origin := option.origin
 		origin.by = path

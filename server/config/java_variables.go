@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/config/shellenv"
 )
 
@@ -195,7 +194,7 @@ func (l *loader) expandOptionFile(v javaValue, word string, outermost bool) []st
 			return []string{word}
 		}
 	}
-	s, err := l.in.readFile(shellenv.Resolve(path))
+	s, err := l.in.readText(shellenv.Resolve(path))
 	if err != nil {
 		reason := "the option file cannot be read (" + err.Error() + ")"
 		if v.shared && errors.Is(err, fs.ErrNotExist) && !securityWords.MatchString(path) {
@@ -206,10 +205,10 @@ func (l *loader) expandOptionFile(v javaValue, word string, outermost bool) []st
 		return nil
 	}
 	if !isArgFile {
-		return splitOptions(string(text.DecodeText(s)), true)
+		return splitOptions(string(s), true)
 	}
 	var words []string
-	for _, inner := range splitArgFile(string(text.DecodeText(s))) {
+	for _, inner := range splitArgFile(string(s)) {
 		words = append(words, l.expandOptionFile(v, inner, false)...)
 	}
 	return words

@@ -108,7 +108,7 @@ func (l *loader) scriptDir(dir string) string {
 
 // source evaluates a file if it exists.
 func (l *loader) source(shell *shellenv.Shell, path string) {
-	text, err := l.in.readFile(path)
+	text, err := l.in.readText(path)
 	switch {
 	case err == nil:
 		shell.Source(path, text)

@@ -3,8 +3,6 @@ package config
 import (
 	"regexp"
 	"strings"
-
-	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // hidden replaces a secret in output.
@@ -66,7 +64,7 @@ func shownValue(key, value string) string {
 // redactText returns the file's text with secrets redacted, for display by the admin server. Settings are identified by their parsed
 // keys, however those are spelled. Comments, which may also contain settings, are matched by pattern.
 func redactText(s []byte, entries []sourceEntry) string {
-	lines := splitLines(string(text.DecodeText(s)))
+	lines := splitLines(string(s))
 	settled := make([]bool, len(lines))
 	for _, e := range entries {
 		if !hides(e.key) {

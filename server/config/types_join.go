@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -11,10 +12,11 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -44,11 +46,14 @@ func (c *Config) JoinToken() (string, error) {
 	if c.Join.TokenFile != "" {
 		key = "join.tokenFile"
 		s, err := limited.ReadFile(c.Join.TokenFile, limited.Text)
+		if utf8.Valid(s) && bytes.IndexByte(s, 0) >= 0 { // a token of random bytes may contain NUL, but is not valid UTF-8
+			err = textfile.ErrNUL
+		}
 		if err != nil {
 			return "", c.Unusable(key, fmt.Errorf("failed to read the join token: %w", err))
 		}
-		token = text.DecodeSecret(s)
-		if text.IsUTF16(s) && strings.ContainsFunc(token, func(r rune) bool { return r > unicode.MaxASCII }) {
+		token = textfile.TrimSecret(textfile.ToUTF8(s))
+		if textfile.IsUTF16(s) && strings.ContainsFunc(token, func(r rune) bool { return r > unicode.MaxASCII }) {
 			token = string(s) // random bytes that only start like UTF-16
 		}
 	} else if token == "" {

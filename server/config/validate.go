@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // applyServers reads the lines of the ensemble, from the main sources or from the dynamic file, and this server's id.
@@ -33,7 +33,7 @@ func (l *loader) applyServers() {
 			e.DynamicFile)
 		return
 	}
-	membership, warnings, err := loadDynamic(e.DynamicFile, l.in.readFile)
+	membership, warnings, err := loadDynamic(e.DynamicFile, l.in.readText)
 	l.warnings = append(l.warnings, warnings...)
 	var wrong *Error
 	switch {
@@ -68,7 +68,7 @@ func (l *loader) applyID() {
 		return
 	}
 	path := filepath.Join(c.Data.Dir, "myid")
-	s, err := l.in.readFile(path)
+	s, err := l.in.readFile(path) // a crash can leave NUL bytes, which count as a missing id
 	if errors.Is(err, fs.ErrNotExist) {
 		l.firstServer()
 		return
@@ -78,7 +78,7 @@ func (l *loader) applyID() {
 		l.problems = append(l.problems, *l.idProblem)
 		return
 	}
-	first, _, _ := strings.Cut(string(text.DecodeText(s)), "\n")
+	first, _, _ := strings.Cut(string(textfile.ToUTF8(s)), "\n")
 	first = strings.TrimSpace(first)
 	id, err := strconv.Atoi(first)
 	switch {

@@ -4,7 +4,7 @@ import (
 	_ "embed"
 	"sync"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 //go:embed catalog.yaml

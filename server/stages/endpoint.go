@@ -12,7 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -84,12 +84,12 @@ func loadSigningKeys(id string, s custom.Settings) (keys [][]byte, err error) {
 		if str != "" {
 			return nil, &custom.SettingError{Key: name, Problem: "set either secret or secretFile, not both"}
 		}
-		content, err := limited.ReadFile(file, limited.Text)
+		content, err := limited.ReadText(file, limited.Text)
 		if err != nil {
 			return nil, &custom.SettingError{Key: "secretFile", Problem: "failed to read the secret: " + err.Error()}
 		}
 		name = "secretFile"
-		str = text.DecodeSecret(content)
+		str = textfile.TrimSecret(content)
 	}
 	invalid := &custom.SettingError{Key: name, Problem: fmt.Sprintf("stage %s needs a secret that consists of whsec_ and at least %d "+
 		"random bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)", id, minSecretBytes)}

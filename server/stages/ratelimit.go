@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/internal/tokenbucket"
 )
@@ -132,7 +132,7 @@ func (r *rateLimit) checkLimits(i *custom.Item) error {
 		if c.Path != r.node || c.Sequential {
 			continue
 		}
-		if _, err := tokenbucket.ParseTable(string(text.DecodeText(c.Data)), nil); err != nil {
+		if _, err := tokenbucket.ParseTable(string(textfile.ToUTF8(c.Data)), nil); err != nil {
 			return err
 		}
 	}
@@ -306,7 +306,7 @@ func (r *rateLimit) readNode() {
 	var zxid messages.Zxid
 	r.env.Read(func(t *tree.Tree) {
 		if n, ok := t.LookupString(r.node); ok {
-			s = string(text.DecodeText(n.Data()))
+			s = string(textfile.ToUTF8(n.Data()))
 			zxid = n.Stat().Mzxid
 		}
 	})

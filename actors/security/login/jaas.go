@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
-
-	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // JAASFile is a parsed JAAS configuration.
@@ -40,7 +38,7 @@ func ParseJAAS(path string, s []byte, property func(name string) (string, bool))
 	if property == nil {
 		property = func(string) (string, bool) { return "", false }
 	}
-	s, _ = unicode.UTF8.NewDecoder().Bytes(text.DecodeText(s)) // cannot fail: as in Java, invalid bytes become U+FFFD
+	s, _ = unicode.UTF8.NewDecoder().Bytes(s) // cannot fail: as in Java, invalid bytes become U+FFFD
 	p := &parser{scan: scanner{text: string(s), line: 1}, property: property}
 	f := &JAASFile{Path: path}
 	p.next()

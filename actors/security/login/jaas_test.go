@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf16"
 
 	"github.com/troupekeeper/troupe/actors/security/login"
 )
@@ -53,20 +52,6 @@ func TestParse(t *testing.T) {
 		}
 		if got := show(f); got != want {
 			t.Errorf("%s\ngot  %s\nwant %s", text, got, want)
-		}
-	}
-}
-
-func TestParseSavedByWindows(t *testing.T) {
-	const text = "A {\r\n  m required\r\n  user_jürgen=\"ä\";\r\n};\r\n"
-	wide := []byte{0xff, 0xfe}
-	for _, u := range utf16.Encode([]rune(text)) {
-		wide = append(wide, byte(u), byte(u>>8))
-	}
-	for name, file := range map[string][]byte{"UTF-8 with a mark": []byte("\ufeff" + text), "UTF-16": wide} {
-		f, err := login.ParseJAAS("f", file, nil)
-		if err != nil || show(f) != `[A]m required user_jürgen="ä";` {
-			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -1,15 +1,18 @@
 package login
 
 import (
+	"encoding/binary"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"unicode/utf16"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 const conf = `
@@ -149,5 +152,27 @@ func TestChangedFile(t *testing.T) {
 	}
 	if err := <-reloads; err == nil || len(reloads) > 0 {
 		t.Errorf("told %v, and %d more", err, len(reloads))
+	}
+}
+
+func TestFileSavedByWindows(t *testing.T) {
+	text := "\ufeff" + strings.ReplaceAll(conf, "\n", "\r\n")
+	var wide []byte
+	for _, unit := range utf16.Encode([]rune(text)) {
+		wide = binary.LittleEndian.AppendUint16(wide, unit)
+	}
+	client, err := Client(Options{Path: write(t, text), Section: "Client"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, err := Server(Options{Path: write(t, string(wide)), Section: "Server"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if user, err := authenticate(t, server, client); user != "ann" {
+		t.Errorf("the user is %q: %v", user, err)
+	}
+	if _, err := Server(Options{Path: write(t, string(wide[2:])), Section: "Server"}); !errors.Is(err, textfile.ErrNUL) {
+		t.Errorf("UTF-16 without a byte order mark gives %v", err)
 	}
 }

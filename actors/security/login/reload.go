@@ -34,7 +34,7 @@ func (o *Options) mechanism(from mechanismFactory) (sasl.Mechanism, error) {
 }
 
 func (o *Options) read() ([]byte, error) {
-	text, err := limited.ReadFile(o.file(), limited.Text)
+	text, err := limited.ReadText(o.file(), limited.Text)
 	if err != nil {
 		return nil, fmt.Errorf("JAAS configuration: %w", err)
 	}

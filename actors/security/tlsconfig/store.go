@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // Store is a keystore or truststore: a file with certificates and, optionally, private keys.
@@ -25,7 +25,7 @@ type Store struct {
 	Type string
 	// Password protects the file and its private keys. Empty means none.
 	Password string
-	// PasswordPath is the path of a file that contains the password. It takes precedence over Password. See text.DecodeSecret.
+	// PasswordPath is the path of a file that contains the password. It takes precedence over Password. See textfile.TrimSecret.
 	PasswordPath string
 	// KeyPath is the path of a PEM file with the private key, if the key is not in Path.
 	KeyPath string
@@ -44,10 +44,13 @@ func (s Store) password(f files) (string, error) {
 		return s.Password, nil
 	}
 	str, err := f.read(s.PasswordPath)
+	if err == nil {
+		str, err = textfile.Decode(str)
+	}
 	if err != nil {
 		return "", fmt.Errorf("password file: %w", err)
 	}
-	return text.DecodeSecret(str), nil
+	return textfile.TrimSecret(str), nil
 }
 
 func (s Store) read(f files) (keystore.Contents, error) {
@@ -74,7 +77,7 @@ func (s Store) read(f files) (keystore.Contents, error) {
 	}
 	c, err := keystore.Parse(file, password)
 	// A password from a variable is decoded only now, because the file may have been created with the same variable.
-	if decoded := text.DecodeSecret(password); decoded != password && (err != nil || c.Skipped != nil) {
+	if decoded := textfile.TrimSecret(password); decoded != password && (err != nil || c.Skipped != nil) {
 		if second, failed := keystore.Parse(file, decoded); failed == nil && (err != nil || second.Skipped == nil) {
 			c, err = second, nil
 		}

@@ -10,7 +10,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 const (
@@ -34,7 +34,7 @@ func WriteHeader(w io.Writer, started time.Time) error {
 
 // Read calls visit for each entry, and stops at the first error. It ignores an incomplete last line, which a killed recorder may leave.
 func Read(r io.Reader, visit func(*Entry) error) error {
-	lines := bufio.NewScanner(text.NewTextReader(r))
+	lines := bufio.NewScanner(textfile.NewReader(r))
 	lines.Buffer(make([]byte, 64<<10), maxLineBytes)
 	lines.Split(func(data []byte, _ bool) (int, []byte, error) {
 		if end := bytes.IndexByte(data, '\n'); end >= 0 {

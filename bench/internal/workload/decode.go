@@ -15,18 +15,15 @@ import (
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 var (
 	namePattern    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-	yamlErrPattern = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
 	articlePattern = regexp.MustCompile(`^(an?|the) `)
-	// firstLinePattern matches the parser's errors that have a position. The parser omits the line number if it is 1.
-	firstLinePattern = regexp.MustCompile(`^(found|did not find|could not find|mapping|block)`)
 )
 
 // syntaxCauses explains errors whose causes the parser does not name. A cause applies if text matches the parser's error and pattern
@@ -46,7 +43,6 @@ var foreignFormats = []struct {
 	prefixes    []string
 	explanation string
 }{
-	{[]string{"\xff\xfe\x00\x00", "\x00\x00\xfe\xff"}, "the file is UTF-32; save it as UTF-8"},
 	{[]string{gzipMagic}, "the file is compressed twice; decompress it first"},
 	{[]string{"\x28\xb5\x2f\xfd", "\xfd7zXZ", "BZh", "PK\x03\x04"}, "the file is compressed, but not with gzip; decompress it first"},
 }
@@ -72,13 +68,7 @@ func plainText(data []byte) ([]byte, error) {
 			return nil, errors.New(format.explanation)
 		}
 	}
-	if text.IsUTF16(data) {
-		data = text.DecodeText(data)
-	}
-	if bytes.IndexByte(data, 0) >= 0 {
-		return nil, errors.New("the file contains NUL bytes, so it is binary, an archive or UTF-32; save the workload as UTF-8 text")
-	}
-	return data, nil
+	return textfile.Decode(data)
 }
 
 // decoder reads typed values from YAML nodes. It keeps the first error, and returns harmless values after it, so that callers need
@@ -118,16 +108,10 @@ func (d *decoder) syntaxError(data []byte, err error) error {
 			return fmt.Errorf("%s:%d: invalid YAML: %s", d.source, 1+bytes.Count(data[:at[0]], []byte("\n")), cause.explanation)
 		}
 	}
-	place, text := d.source, err.Error()
-	if m := yamlErrPattern.FindStringSubmatch(text); m != nil {
-		text = text[len(m[0]):]
-		if m[1] != "" {
-			place += ":" + m[1]
-		} else if firstLinePattern.MatchString(text) {
-			place += ":1"
-		}
+	if syntax, ok := errors.AsType[*yaml.LoadError](err); ok && syntax.Mark.Line > 0 {
+		return fmt.Errorf("%s:%d: invalid YAML: %s", d.source, syntax.Mark.Line, syntax.Message)
 	}
-	return fmt.Errorf("%s: invalid YAML: %s", place, text)
+	return fmt.Errorf("%s: invalid YAML: %s", d.source, strings.TrimPrefix(err.Error(), "yaml: "))
 }
 
 func (d *decoder) fail(n *yaml.Node, format string, args ...any) {

@@ -3,7 +3,7 @@
 package workload
 
 import (
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
 )

@@ -9,7 +9,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
@@ -44,7 +44,7 @@ func (s *Shell) Script(ctx context.Context, r io.Reader) int {
 
 func (s *Shell) runScript(ctx context.Context, r io.Reader) int {
 	code := 0
-	lines := bufio.NewScanner(text.NewTextReader(r))
+	lines := bufio.NewScanner(textfile.NewReader(r))
 	lines.Buffer(make([]byte, 0, 4096), lineMax)
 	lines.Split(scanLines)
 	var c collector

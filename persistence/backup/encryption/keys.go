@@ -12,7 +12,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -92,8 +92,12 @@ func parseRing(s []byte) (*ring, error) {
 	if fips140.Enforced() { // the library would never finish parsing a post-quantum key
 		return nil, errors.New("encrypted backups use X25519 and ChaCha20, which FIPS 140-only mode forbids")
 	}
+	decoded, err := textfile.Decode(s)
+	if err != nil {
+		return nil, err
+	}
 	var trimmed bytes.Buffer
-	for line := range strings.Lines(text.DecodeSecret(s)) {
+	for line := range strings.Lines(textfile.TrimSecret(decoded)) {
 		fmt.Fprintln(&trimmed, strings.TrimSpace(line))
 	}
 	identities, err := age.ParseIdentities(&trimmed)

@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
-
-	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Entry is one setting.
@@ -23,10 +21,10 @@ type Error struct {
 
 // Parse reads text in the syntax of Java properties files: `key=value`, `key:value` or `key value`, comments
 // from # or ! at the start of a line, a backslash at the end of a line continues it, \t \n \r \f and \uXXXX are escapes,
-// a backslash before any other character means that character. Text is UTF-8, or what text.DecodeText makes that of. Keys and
+// a backslash before any other character means that character. Text is UTF-8 without a byte order mark. Keys and
 // values lose the white space around them, as in ZooKeeper.
 func Parse(s []byte) (entries []Entry, wrong []Error) {
-	lines := Lines(string(text.DecodeText(s)))
+	lines := Lines(string(s))
 	for i := 0; i < len(lines); i++ {
 		logical := trimLeftBlank(lines[i])
 		if logical == "" || logical[0] == '#' || logical[0] == '!' {

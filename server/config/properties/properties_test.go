@@ -25,7 +25,6 @@ func TestParse(t *testing.T) {
 		{`a\=b\:c\ d=1`, "1:a=b:c d=1"},
 		{`a=\u0041\u00e9\ud83d\ude00`, "1:a=Aé😀"},
 		{`a=\ud83dx`, "1:a=\uFFFDx"},
-		{"\xef\xbb\xbfa=1", "1:a=1"},
 		{"a=1\\", "1:a=1"},
 		{"=1", "1:=1"},
 		{`a=\`, "1:a="},

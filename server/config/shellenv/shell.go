@@ -9,7 +9,7 @@ import (
 
 	"mvdan.cc/sh/v3/syntax"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // Limits that stop files which loop, recurse or double a value repeatedly.
@@ -100,7 +100,7 @@ func (s *Shell) Skipped() []Gap { return s.skipped }
 
 func (s *Shell) source(path string, str []byte, args []string) status {
 	// Editors show a carriage return as the end of a line, so a comment must not hide the text after it.
-	decoded := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text.DecodeText(str)))
+	decoded := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(textfile.ToUTF8(str)))
 	return s.inFrame(script{path: path, text: decoded}, args, s.runScript)
 }
 

@@ -1,15 +1,15 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 	"encoding/xml"
 	"errors"
 	"io"
 	"regexp"
-	"strconv"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // The formats whose syntax is checked. Any other value counts as text.
@@ -117,8 +117,6 @@ func checkJSON(text string) (line int, err error) {
 	return line, err
 }
 
-var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
-
 func checkYAML(text string) (line int, err error) {
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	for err == nil { // there may be several documents
@@ -128,18 +126,11 @@ func checkYAML(text string) (line int, err error) {
 	if errors.Is(err, io.EOF) {
 		return 0, nil
 	}
-	text = err.Error()
-	found := yamlLine.FindStringSubmatch(text)
-	if found == nil {
+	syntax, ok := errors.AsType[*yaml.LoadError](err)
+	if !ok {
 		return 0, err
 	}
-	line, _ = strconv.Atoi(found[1])
-	text = text[len(found[0]):]
-	// The library numbers lines from 0 in parser errors and from 1 in scanner errors, and omits the number for the first line.
-	if line == 0 || strings.HasPrefix(text, "did not find expected") {
-		line++
-	}
-	return line, errors.New(text)
+	return cmp.Or(syntax.ContextMark.Line, syntax.Mark.Line), errors.New(syntax.Message) // the context is the start of an unclosed value
 }
 
 func checkXML(text string) (line int, err error) {

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
@@ -162,7 +162,7 @@ func nodeFindings(env *words.Environment) (all []feature.Finding) {
 				continue
 			}
 			if n, ok := t.LookupString(a.Settings.Text("node")); ok {
-				rates = string(text.DecodeText(n.Data()))
+				rates = string(textfile.ToUTF8(n.Data()))
 			}
 		}
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/words"
@@ -52,9 +52,9 @@ func ReadInitial(c *config.Config) (*users.Table, error) {
 		return nil, nil
 	}
 	var t *users.Table
-	s, err := limited.ReadFile(c.SASL.InitialUsers, limited.Text)
+	s, err := limited.ReadText(c.SASL.InitialUsers, limited.Text)
 	if err == nil {
-		t, err = users.Parse([]byte(text.DecodeSecret(s)))
+		t, err = users.Parse([]byte(textfile.TrimSecret(s)))
 	}
 	if err != nil {
 		return nil, c.Unusable("users.initialFile", err)

@@ -35,7 +35,7 @@ func (f *Flags) Change(change func(*ProfileText) error) error {
 	if f.path() == "" {
 		return errors.New("cannot locate the contexts file: neither $XDG_CONFIG_HOME nor $HOME is set")
 	}
-	text, err := limited.ReadFile(f.path(), limited.Text)
+	text, err := limited.ReadText(f.path(), limited.Text)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -55,7 +55,7 @@ func (f *Flags) Current() (string, error) {
 	if f.path() == "" {
 		return "", nil
 	}
-	text, err := limited.ReadFile(f.currentFile(), limited.Text)
+	text, err := limited.ReadText(f.currentFile(), limited.Text)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}

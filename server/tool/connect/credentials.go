@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config/properties"
@@ -22,7 +22,7 @@ func (r *resolver) credentials() error {
 		for _, v := range s.get(auth) {
 			literal := v.text
 			if i > 0 { // a flag is taken literally
-				v.text = text.DecodeSecret(v.text)
+				v.text = textfile.TrimSecret(v.text)
 			}
 			errs = append(errs, r.credential(v, i == 0))
 			// A stored ACL may have the hash of a password with its line end, so the client proves that identity too.
@@ -41,12 +41,12 @@ func (r *resolver) credentials() error {
 }
 
 func (r *resolver) credentialFile(path string) error {
-	s, err := limited.ReadFile(path, limited.Text)
+	s, err := limited.ReadText(path, limited.Text)
 	if err != nil {
 		return err
 	}
 	r.checkFile(path)
-	for i, line := range properties.Lines(text.DecodeSecret(s)) {
+	for i, line := range properties.Lines(textfile.TrimSecret(s)) {
 		if line == "" || line[0] == '#' {
 			continue
 		}

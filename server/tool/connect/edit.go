@@ -23,7 +23,7 @@ type ProfileText struct {
 
 // ParseProfileText splits the contents of a file into an editable Text.
 func ParseProfileText(s []byte) *ProfileText {
-	whole := string(text.DecodeText(s))
+	whole := string(s)
 	t := &ProfileText{end: "\n"}
 	if strings.Contains(whole, "\r\n") {
 		t.end = "\r\n"

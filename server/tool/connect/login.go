@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -10,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/actors/security/sasl/gssapi"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -56,7 +57,7 @@ func (r *resolver) digest(user value) (sasl.Mechanism, error) {
 	if err != nil {
 		return nil, err
 	}
-	password := text.DecodeSecret(s)
+	password := textfile.TrimSecret(s)
 	m := &passwordLogin{Mechanism: digestmd5.NewClient(digestmd5.Clients, user.text, password), name: user.text, password: password}
 	if strings.HasPrefix(s, "\ufeff") {
 		m.fallback = digestmd5.NewClient(digestmd5.Clients, user.text, strings.TrimRight(s, "\r\n"))
@@ -75,7 +76,7 @@ type passwordLogin struct {
 // the server cannot remove from the hash.
 func (m *passwordLogin) Fallback() sasl.Mechanism { return m.fallback }
 
-// saslPassword returns the password as UTF-8, but before text.DecodeSecret.
+// saslPassword returns the password as UTF-8, but before textfile.TrimSecret.
 func (r *resolver) saslPassword(user value) (string, error) {
 	for _, s := range r.sources {
 		if files := s.get(saslPrefix + withPasswordFile); len(files) > 0 {
@@ -84,8 +85,11 @@ func (r *resolver) saslPassword(user value) (string, error) {
 				return "", fmt.Errorf("%s: %w", files[0].place, err)
 			}
 			r.checkFile(files[0].text)
-			if text.IsUTF16(str) {
-				str = text.DecodeText(str)
+			if bytes.HasPrefix(str, []byte("\ufeff")) { // Fallback needs the mark
+				return string(str), nil
+			}
+			if str, err = textfile.Decode(str); err != nil {
+				return "", fmt.Errorf("%s: read %s: %w", files[0].place, files[0].text, err)
 			}
 			return string(str), nil
 		}

@@ -60,7 +60,7 @@ func ReadProfiles(path string, keys []string) (*ProfileFile, error) {
 		return nil, err
 	}
 	f.Mode = info.Mode()
-	text, err := limited.ReadFile(path, limited.Text)
+	text, err := limited.ReadText(path, limited.Text)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config/properties"
@@ -109,7 +108,7 @@ func fromProperties(all map[string]value) source {
 
 // clientConfiguration reads the file given with zkCli's -client-configuration option.
 func clientConfiguration(path string) (map[string]value, error) {
-	file, err := limited.ReadFile(path, limited.Text)
+	file, err := limited.ReadText(path, limited.Text)
 	if err = cmp.Or(err, keeperfiles.CheckFile(path, file)); err != nil {
 		return nil, fmt.Errorf("--client-configuration: %w", err)
 	}
@@ -129,8 +128,8 @@ func clientConfiguration(path string) (map[string]value, error) {
 func jvmFlags(getenv func(string) string) map[string]value {
 	var set map[string]string
 	if dir := getenv("ZOOCFGDIR"); dir != "" {
-		if file, err := limited.ReadFile(filepath.Join(dir, "java.env"), limited.Text); err == nil { // the file is optional
-			set = shellenv.Read(string(text.DecodeText(file)), getenv).Variables
+		if file, err := limited.ReadText(filepath.Join(dir, "java.env"), limited.Text); err == nil { // the file is optional
+			set = shellenv.Read(string(file), getenv).Variables
 		}
 	}
 	all := map[string]value{}

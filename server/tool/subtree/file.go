@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // File is an export, either as Export wrote it or edited by hand. Blank lines, other line endings and reordered lines are accepted.
@@ -203,7 +204,7 @@ func (f *File) lines(ctx context.Context, visit func(number int, l *anyLine) err
 	defer in.Close()
 	var hash maphash.Hash
 	hash.SetSeed(f.seed)
-	s := bufio.NewScanner(text.NewTextReader(io.TeeReader(in, &hash))) // some editors write UTF-16 or a byte order mark
+	s := bufio.NewScanner(textfile.NewReader(io.TeeReader(in, &hash))) // some editors write UTF-16 or a byte order mark
 	s.Buffer(make([]byte, 0, 1<<16), maxLineBytes)
 	number := 0
 	for s.Scan() {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/backup/encryption"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
@@ -65,9 +65,10 @@ func detect(head []byte) (kind Kind, hint string) {
 			return s.kind, s.hint
 		}
 	}
-	text := bytes.TrimSpace(text.DecodeText(head))
+	text, err := textfile.Decode(head)
+	text = bytes.TrimSpace(text)
 	switch {
-	case bytes.IndexByte(text, 0) >= 0:
+	case err != nil:
 		return unknown, ""
 	case bytes.HasPrefix(text, []byte("{")), bytes.HasPrefix(text, []byte("[")):
 		return JSON, ""
@@ -97,6 +98,8 @@ func checkKind(name string, head []byte, want Kind, strict bool) error {
 		return nil
 	case (want == Export || want == Text) && got != unknown: // an edited export may start with any of its lines
 		return nil
+	case want == Export || want == Text:
+		return fmt.Errorf("%s is not %s: %w", name, want, textfile.ErrNUL)
 	}
 	return fmt.Errorf("%s is not %s: it does not start with the header of that format", name, want)
 }

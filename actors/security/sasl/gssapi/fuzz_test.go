@@ -11,7 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // FuzzReadConf checks that an error in krb5.conf names its line, and that no setting enables an unsupported encryption type.
@@ -20,7 +20,7 @@ func FuzzReadConf(f *testing.F) {
 	f.Add("[realms]*\r\nA =\r\n{\r\n kdc* = tcp/a, [::1]\r\n}*\r\n[domain_realm]\n.a = A\nstray")
 	file := filepath.Join(f.TempDir(), "krb5.conf")
 	f.Fuzz(func(t *testing.T, s string) {
-		if bytes.Contains(text.DecodeText([]byte(s)), []byte("include")) {
+		if bytes.Contains(textfile.ToUTF8([]byte(s)), []byte("include")) {
 			return // the input must not select files of this machine
 		}
 		if err := os.WriteFile(file, []byte(s), 0o600); err != nil {

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -76,11 +75,11 @@ func (p *profile) readFile(file string, depth int) error {
 	if depth > maxIncludeDepth {
 		return errors.New("includes are cyclic or nested too deeply")
 	}
-	s, err := limited.ReadFile(file, limited.Text)
+	s, err := limited.ReadText(file, limited.Text)
 	if err != nil {
 		return err
 	}
-	lines := profileLines(string(text.DecodeText(s)))
+	lines := profileLines(string(s))
 	var open []string // the current section and subsections
 	for i, line := range lines {
 		include, section := includeLine.FindStringSubmatch(line), sectionLine.FindStringSubmatch(line)

@@ -5,7 +5,7 @@ import (
 	"encoding/pem"
 	"slices"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // AsPEM returns the contents of a file as PEM text in UTF-8. The file is either PEM in any common text encoding, or a concatenation of
@@ -14,7 +14,7 @@ func AsPEM(file []byte) []byte {
 	if text := fromDER(file); text != nil {
 		return text
 	}
-	return text.DecodeText(file)
+	return textfile.ToUTF8(file)
 }
 
 // fromDER converts DER objects to PEM blocks. It returns nil if the file contains anything else, such as PKCS12.

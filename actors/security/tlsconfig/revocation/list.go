@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 )
 
 // List is the certificate revocation list (CRL) of one CA (RFC 5280, section 5).
@@ -84,7 +84,7 @@ func ParseLists(file []byte) (lists []*List, err error) {
 		}
 		return []*List{l}, nil
 	}
-	text := bytes.ReplaceAll(text.DecodeText(file), []byte("\n -----"), []byte("\n-----")) // troupe cert indents some markers
+	text := bytes.ReplaceAll(textfile.ToUTF8(file), []byte("\n -----"), []byte("\n-----")) // troupe cert indents some markers
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "X509 CRL" {
 			continue

@@ -254,7 +254,7 @@ func editCommand() *cobra.Command {
 				os.Remove(draft.Name())
 				return fmt.Errorf("nothing was saved: %w", err)
 			}
-			text, err := limited.ReadFile(draft.Name(), limited.Text)
+			text, err := limited.ReadText(draft.Name(), limited.Text)
 			if err != nil {
 				return err
 			}

@@ -311,8 +311,8 @@ func (e *exportRun) loadDir(name string) (state, error) {
 	if s.ensemble, err = persistence.ReadEnsembleID(disk.OSFS{}, filepath.ToSlash(data)); err != nil {
 		return state{}, errors.Join(err, stopped.Close())
 	}
-	if id, err := limited.ReadFile(filepath.Join(data, "myid"), limited.Text); err == nil {
-		s.myID = bytes.TrimSpace(text.DecodeText(id))
+	if id, err := limited.ReadText(filepath.Join(data, "myid"), limited.Text); err == nil {
+		s.myID = bytes.TrimSpace(id)
 	}
 	return s, stopped.Close()
 }

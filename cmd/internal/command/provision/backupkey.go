@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/backup/encryption"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
@@ -59,7 +60,7 @@ func readBackupKey(dir string, hosts []host) ([]byte, error) {
 // identities returns the lines of a key file that are not comments.
 func identities(s []byte) map[string]bool {
 	keys := map[string]bool{}
-	for line := range strings.Lines(text.DecodeSecret(s)) {
+	for line := range strings.Lines(textfile.TrimSecret(textfile.ToUTF8(s))) {
 		if key := strings.TrimSpace(line); key != "" && !strings.HasPrefix(key, "#") {
 			keys[key] = true
 		}

@@ -16,7 +16,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -137,11 +137,11 @@ func (b *batch) hasStandardForm(dir string) bool {
 
 // addKeyP12 adds a PKCS12 copy of a new keystore. A renewal keeps the password, which is in the application's settings.
 func (b *batch) addKeyP12(dir string, s []byte) error {
-	stored, err := limited.ReadFile(filepath.Join(b.dir, dir, keyPasswordFile), limited.Keys)
+	stored, err := limited.ReadText(filepath.Join(b.dir, dir, keyPasswordFile), limited.Keys)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	password := cmp.Or(text.DecodeSecret(stored), rand.Text())
+	password := cmp.Or(textfile.TrimSecret(stored), rand.Text())
 	if !b.mayReplaceP12(dir, keyP12File, password) {
 		return nil
 	}

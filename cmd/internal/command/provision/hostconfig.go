@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
@@ -30,14 +29,14 @@ func readConfigs(dir string, hosts []host) (list []*hostConfig, err error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		s, errRead := limited.ReadFile(path, limited.Text)
+		s, errRead := limited.ReadText(path, limited.Text)
 		if err != nil || errRead != nil {
 			return nil, errors.Join(err, errRead)
 		}
 		if _, wrong := properties.Parse(s); len(wrong) > 0 {
 			return nil, fmt.Errorf("read %s, line %d: %s", path, wrong[0].Line, wrong[0].Text)
 		}
-		list = append(list, &hostConfig{h, info.Mode().Perm(), string(text.DecodeText(s))})
+		list = append(list, &hostConfig{h, info.Mode().Perm(), string(s)})
 	}
 	return list, nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -316,7 +317,7 @@ func (i *initCommand) printRevocation(out io.Writer, c hostChange) {
 // otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.
 func otherToken(dir string, hosts []host) string {
 	original, _ := limited.ReadFile(filepath.Join(dir, adminDir, tokenFile), limited.Text) // changeHosts has just read it
-	decode := func(file []byte) string { return strings.TrimSpace(text.DecodeSecret(file)) }
+	decode := func(file []byte) string { return strings.TrimSpace(textfile.TrimSecret(textfile.ToUTF8(file))) }
 	for _, h := range hosts {
 		path := filepath.Join(dir, string(h), tokenFile)
 		if token, err := limited.ReadFile(path, limited.Text); err == nil && decode(token) != decode(original) {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
@@ -40,11 +40,11 @@ func (i *initCommand) updatePassword(cmd *cobra.Command) error {
 // which a rebuild distinguishes it from a first password that the backup has replaced.
 func currentInitialUsers(dir string) ([]byte, error) {
 	path := filepath.Join(dir, "password")
-	s, err := limited.ReadFile(path, limited.Text)
+	s, err := limited.ReadText(path, limited.Text)
 	if err != nil {
 		return nil, err
 	}
-	password := text.DecodeSecret(s)
+	password := textfile.TrimSecret(s)
 	hash, err := users.NewPassword(adminUser, password)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

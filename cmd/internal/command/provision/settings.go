@@ -149,7 +149,7 @@ func (s *settings) checkPreferred(hosts []host) error {
 // loadSettings reads the settings in a directory that `troupe init` has written.
 func loadSettings(dir string) (*settings, error) {
 	path := filepath.Join(dir, adminDir, settingsFile)
-	text, err := limited.ReadFile(path, limited.Text)
+	text, err := limited.ReadText(path, limited.Text)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s does not exist: name the directory that troupe init has written", path)
 	}

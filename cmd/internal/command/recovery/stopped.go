@@ -15,7 +15,6 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
@@ -183,14 +182,14 @@ func (c *command) locators(configs []string) (find []func() (*dataDir, error)) {
 			if err := keeperfiles.Check(disk.OSFS{}, dir); err != nil {
 				return nil, err
 			}
-			s, err := limited.ReadFile(filepath.Join(dir, "myid"), limited.Text)
+			s, err := limited.ReadText(filepath.Join(dir, "myid"), limited.Text)
 			if errors.Is(err, os.ErrNotExist) {
 				return nil, fmt.Errorf("%s has no myid file: specify the server's zoo.cfg instead", dir)
 			}
 			if err != nil {
 				return nil, err
 			}
-			id, err := strconv.ParseUint(strings.TrimSpace(string(text.DecodeText(s))), 10, 8)
+			id, err := strconv.ParseUint(strings.TrimSpace(string(s)), 10, 8)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", filepath.Join(dir, "myid"), err)
 			}

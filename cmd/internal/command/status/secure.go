@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
@@ -49,7 +50,7 @@ func (c *command) secureAdvice(ctx context.Context, err error) string {
 // serviceFlags returns the flags that select a TLS port of this machine's service, or "" if none accepts a connection. It only parses the
 // configuration, because the user may not be allowed to read the secrets that it names.
 func serviceFlags(ctx context.Context) string {
-	s, _ := os.ReadFile(serviceConfig) // most machines have no such file
+	s, _ := limited.ReadText(serviceConfig, limited.Text) // most machines have no such file
 	entries, _ := properties.Parse(s)
 	keys := map[string]string{}
 	for _, e := range entries {

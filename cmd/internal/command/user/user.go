@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
@@ -151,8 +152,8 @@ func addPassword(cmd *cobra.Command, change *users.Change, stdin bool) error {
 
 func readPassword(cmd *cobra.Command, name string, stdin bool) (string, error) {
 	if stdin {
-		s, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), maxInput))
-		return text.DecodeSecret(s), err
+		s, err := io.ReadAll(textfile.NewReader(io.LimitReader(cmd.InOrStdin(), maxInput)))
+		return textfile.TrimSecret(s), err
 	}
 	prompt := connect.AskAtTerminal()
 	if prompt == nil {

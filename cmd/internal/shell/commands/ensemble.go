@@ -13,7 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/errcode"
-	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/feature/status"
@@ -150,13 +150,13 @@ func (env *Env) readMembers(ctx context.Context, file string) (string, error) {
 		if in.Size() > dataMax {
 			return "", fmt.Errorf("Error processing %s: the file is too large to be a configuration", file)
 		}
-		data, err = io.ReadAll(in.Reader(ctx))
+		data, err = io.ReadAll(textfile.NewReader(in.Reader(ctx)))
 	}
 	if err != nil {
 		return "", fmt.Errorf("Error processing %s: %w", file, err)
 	}
 	var members []string
-	for _, line := range properties.Lines(string(text.DecodeText(data))) {
+	for _, line := range properties.Lines(string(data)) {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "server.") {
 			members = append(members, line)
 		}

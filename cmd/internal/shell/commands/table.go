@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 
 	"github.com/mattn/go-runewidth"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/troupekeeper/troupe/messages/text"
 )
@@ -102,18 +102,13 @@ func printYAML(w io.Writer, value any, part bool) error {
 	if err != nil {
 		return err
 	}
-	var text bytes.Buffer
+	out, err := yaml.Dump(tree, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
+	if err != nil {
+		return err
+	}
 	if !part {
-		text.WriteString("---\n")
+		out = append([]byte("---\n"), out...)
 	}
-	e := yaml.NewEncoder(&text)
-	e.SetIndent(2)
-	if err := e.Encode(tree); err != nil {
-		return err
-	}
-	if err := e.Close(); err != nil {
-		return err
-	}
-	_, err = w.Write(text.Bytes())
+	_, err = w.Write(out)
 	return err
 }
