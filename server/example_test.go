@@ -85,7 +85,7 @@ func ExampleEmbed_stage() {
 	defer c.Close()
 	_, err = c.Create(ctx, "/frozen/food", nil, client.Persistent)
 	fmt.Println(err)
-	// Output: create /frozen/food: not authorised
+	// Output: create /frozen/food: not authorised (rejected by stage frozen: /frozen is read-only)
 }
 
 // The committed changes below a path, from the beginning, in the server's own program. client.Feed does the same from outside.

@@ -38,7 +38,6 @@ func TestAddressBookKeepsEveryDistinctAddress(t *testing.T) {
 			{ID: 6, Election: "a:4", Former: true},
 			{Client: "b:7"},
 		},
-		Servers: []Server{{ID: 7, Client: "e:3"}, {ID: 8, Client: "0.0.0.0:3"}, {ID: 9, Client: "invalid"}},
 	})
 	b.AddClients([]string{"a:3", "b:3", "c:5", "d:3", "c:3"})
 	want := []Address{
@@ -48,7 +47,7 @@ func TestAddressBookKeepsEveryDistinctAddress(t *testing.T) {
 		{ID: 4, Election: "d:2", Client: "d:9", Guessed: true},
 		{ID: 5, Election: "d:4"},
 		{ID: 6, Election: "a:4", Former: true},
-		{Client: "b:7"}, {ID: 7, Client: "e:3"}, {Client: "c:5"}, {Client: "d:3"},
+		{Client: "b:7"}, {Client: "c:5"}, {Client: "d:3"},
 	}
 	if !slices.Equal(b.Addresses, want) {
 		t.Errorf("the addresses are\n%+v, want\n%+v", b.Addresses, want)

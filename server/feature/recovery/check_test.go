@@ -14,7 +14,8 @@ import (
 func TestCheckRequiresTheConfirmedReport(t *testing.T) {
 	states := doubting(of(5, 3, 7), persistence.DoubtPromiseLost, 0)
 	for agreed, want := range map[string]error{
-		"2-2:0x500000007-fence1": nil, "2-2:0x500000007": nil, "2-2:0x500000006-fence1": ErrChanged, "2-2:0x500000007-fence3": ErrChanged,
+		"2-2:0x500000007-fence1": nil, "2-2:0x500000007": ErrChanged,
+		"2-2:0x500000006-fence1": ErrChanged, "2-2:0x500000007-fence3": ErrChanged,
 	} {
 		_, v := Check(Request{Agreed: agreed}, states, 3)
 		if !errors.Is(v.Obstacle, want) || v.Starting || v.Chosen != (recoverystep.Member{ID: 2}) ||
