@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 func TestRefusedConnectionIsExplained(t *testing.T) {
@@ -108,13 +109,14 @@ func TestEnvironmentNeverSelectsTheServers(t *testing.T) {
 			if err != nil {
 				got = err.Error()
 			}
-			if !strings.Contains(got, c.want) || (err != nil && !errors.As(err, new(UsageError))) {
+			if !strings.Contains(got, c.want) || (err != nil && !errors.As(err, new(cmdline.UsageError))) {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
 	}
 	t.Setenv("TROUPE_SERVER", "zk1")
-	if _, err := execute("record", filepath.Join(home, "missing", "file"), "--listen", "127.0.0.1:0"); !errors.As(err, new(UsageError)) {
+	missing := filepath.Join(home, "missing", "file")
+	if _, err := execute("record", missing, "--listen", "127.0.0.1:0"); !errors.As(err, new(cmdline.UsageError)) {
 		t.Errorf("record: %v", err)
 	}
 }

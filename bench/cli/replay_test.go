@@ -16,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 func TestRecordAndReplay(t *testing.T) {
@@ -52,7 +53,7 @@ func TestRecordAndReplay(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 	for _, invalid := range []string{"--speed=-1", "--speed=fast", "--copies=0", "--root=/", "--root=relative"} {
-		if _, err := execute("replay", file, "-s", address, invalid); !errors.As(err, new(UsageError)) {
+		if _, err := execute("replay", file, "-s", address, invalid); !errors.As(err, new(cmdline.UsageError)) {
 			t.Errorf("%s gives %v", invalid, err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/messages/textfile"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
@@ -86,7 +87,7 @@ func unlessPipeClosed(err error) error {
 // writeOutcome saves only the failure of a run that has no report, so that the files of an earlier run cannot pass for this one's. It
 // returns that failure.
 func (f *flags) writeOutcome(c *cobra.Command, err error) error {
-	if errors.As(err, new(UsageError)) {
+	if errors.As(err, new(cmdline.UsageError)) {
 		return err
 	}
 	outcome, p := load.NewOutcome(err, false), &page.Page{Title: "troupe bench: " + c.Name()}

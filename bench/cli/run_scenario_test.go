@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 func TestRunPassesFlagsAndUnitsToAScenario(t *testing.T) {
@@ -37,7 +38,7 @@ func TestRunRejectsFlagsThatDoNotApply(t *testing.T) {
 		"run multi --check --rate 0": "above 0",
 		"run multi --print -d 1s":    "--duration",
 	} {
-		if _, err := execute(strings.Fields(command)...); !errors.As(err, new(UsageError)) || !strings.Contains(err.Error(), want) {
+		if _, err := execute(strings.Fields(command)...); !errors.As(err, new(cmdline.UsageError)) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want a usage error with %q", command, err, want)
 		}
 	}

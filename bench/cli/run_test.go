@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 func TestRunAWorkloadFile(t *testing.T) {
@@ -35,7 +36,7 @@ func TestRunAWorkloadFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		out, err := execute("run", file, "-s", address, "--scale=0.01", c.flag)
-		if _, usage := errors.AsType[UsageError](err); (err != nil) != c.fails || usage != c.usage || !strings.Contains(out, c.want) {
+		if _, usage := errors.AsType[cmdline.UsageError](err); (err != nil) != c.fails || usage != c.usage || !strings.Contains(out, c.want) {
 			t.Errorf("%s %s: got %v and %s", c.threshold, c.flag, err, out)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 func TestParseStart(t *testing.T) {
@@ -40,7 +41,7 @@ func TestInvalidSchedulesAreUsageErrors(t *testing.T) {
 		"--find-rate p99=5ms --start-at 23:59": "--start-at",
 	} {
 		_, err := execute(strings.Fields("read -s " + benchtest.Nobody(t) + " " + line)...)
-		if _, ok := errors.AsType[UsageError](err); !ok || !strings.Contains(err.Error(), want) {
+		if _, ok := errors.AsType[cmdline.UsageError](err); !ok || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)
 		}
 	}

@@ -1,15 +1,11 @@
 package cli
 
-// UsageError reports an invalid command line. No request was sent. It corresponds to operate.UsageError, which bench may not import.
-type UsageError struct{ error }
+import "github.com/troupekeeper/troupe/server/tool/cmdline"
 
-// Unwrap returns the underlying error.
-func (e UsageError) Unwrap() error { return e.error }
-
-// wrongUse wraps err in a UsageError. It returns nil if err is nil.
+// wrongUse wraps err in a cmdline.UsageError. It returns nil if err is nil.
 func wrongUse(err error) error {
 	if err == nil {
 		return nil
 	}
-	return UsageError{err}
+	return cmdline.UsageError{Err: err}
 }

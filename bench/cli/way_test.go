@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/internal/bottleneck"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // TestLatency writes to a follower and queries both it and the leader for the latency breakdown.
@@ -57,7 +58,7 @@ func TestLatencyRejects(t *testing.T) {
 		"-c 0": "sessions 0: must be 1",
 	} {
 		_, err := execute(append([]string{"latency"}, strings.Fields(arguments)...)...)
-		var usage UsageError
+		var usage cmdline.UsageError
 		if !errors.As(err, &usage) || !strings.Contains(err.Error(), want) {
 			t.Errorf("latency %s: %v, want %q", arguments, err, want)
 		}

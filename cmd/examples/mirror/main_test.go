@@ -76,7 +76,7 @@ func TestMirrorOfTheRoot(t *testing.T) {
 	}()
 	has := func(want ...string) func() bool {
 		return func() bool {
-			names, err := to.ChildNames(ctx, "/")
+			names, _, err := to.Children(ctx, "/")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -106,7 +106,7 @@ func listing(t *testing.T, ctx context.Context, c *client.Client, path string) s
 		t.Fatalf("reading %s: %v", path, err)
 	}
 	text := fmt.Sprintf("%s=%s\n", path, data)
-	names, err := c.ChildNames(ctx, path)
+	names, _, err := c.Children(ctx, path)
 	if err != nil && !errors.Is(err, messages.ErrNoNode) {
 		t.Fatalf("reading %s: %v", path, err)
 	}

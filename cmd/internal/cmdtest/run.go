@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // Result is the outcome of a command.
@@ -67,7 +68,7 @@ func (s streams) run(t testing.TB, c *cobra.Command, execute func(*cobra.Command
 	c.SetErr(io.MultiWriter(s.Stderr, s.both))
 	err := execute(c, args)
 	code := operate.ExitCode(server.ExitCode(err))
-	if !errors.As(err, &code) && errors.As(err, new(operate.UsageError)) {
+	if !errors.As(err, &code) && errors.As(err, new(cmdline.UsageError)) {
 		code = 2
 	}
 	return s.finish(int(code), err)

@@ -20,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
 	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
@@ -104,7 +105,7 @@ func newCLICommand() *cobra.Command {
 			return operate.Interrupted
 		}
 		if err != nil {
-			return operate.UsageError{Err: fmt.Errorf("cli: %w", err)}
+			return cmdline.UsageError{Err: fmt.Errorf("cli: %w", err)}
 		}
 		o.Auth, o.TLS, o.SASL, o.Ask = to.Auth, to.TLS, to.SASL, access.Ask
 		o.Context, o.Other, o.Contexts = to.Context, otherContext(access), contextNames(access)
@@ -132,9 +133,9 @@ func newCLICommand() *cobra.Command {
 // cliFlagError returns the usage error for an invalid flag. As in the shell, a suggestion appears only on a terminal.
 func cliFlagError(cmd *cobra.Command, err error) error {
 	if isTerminal(os.Stderr) && errors.As(err, new(*pflag.NotExistError)) {
-		return operate.UsageError{Err: fmt.Errorf("cli: %w", nearestFlag(cmd, err))}
+		return cmdline.UsageError{Err: fmt.Errorf("cli: %w", nearestFlag(cmd, err))}
 	}
-	return operate.UsageError{Err: fmt.Errorf("cli: %w; see troupe cli --help", err)}
+	return cmdline.UsageError{Err: fmt.Errorf("cli: %w; see troupe cli --help", err)}
 }
 
 // addSessionFlags adds the flags that cli shares with lock and register, besides those of package connect.

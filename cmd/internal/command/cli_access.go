@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
@@ -13,7 +13,7 @@ import (
 func listProfiles(out io.Writer, access *connect.Flags) error {
 	file, err := access.File()
 	if err != nil {
-		return operate.UsageError{Err: fmt.Errorf("cli: %w", err)}
+		return cmdline.UsageError{Err: fmt.Errorf("cli: %w", err)}
 	}
 	for _, name := range file.Names() {
 		fmt.Fprintln(out, name)

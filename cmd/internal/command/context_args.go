@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
@@ -47,7 +47,7 @@ func withContexts(root *cobra.Command, args []string) ([]string, error) {
 		f.Value = &oneContext{Value: f.Value}
 	}
 	if err := checkFlagValues(c, rest); err != nil {
-		return nil, operate.UsageError{Err: err}
+		return nil, cmdline.UsageError{Err: err}
 	}
 	for _, i := range contextArguments(c, rest) {
 		name := rest[i][1:]
@@ -55,13 +55,13 @@ func withContexts(root *cobra.Command, args []string) ([]string, error) {
 		case takesContext(c), c == root && len(rest) > 1: // unknownCommand reports the other word
 			rest[i] = "--context=" + name
 		case c.HasSubCommands():
-			return nil, operate.UsageError{Err: fmt.Errorf("%s selects a context, but a command is missing; see %s --help", rest[i],
+			return nil, cmdline.UsageError{Err: fmt.Errorf("%s selects a context, but a command is missing; see %s --help", rest[i],
 				c.CommandPath())}
 		case c.Name() == "compare" && c.Parent() == root: // it takes two contexts
 		case c.Parent().Name() == "context" && strings.Contains(c.Use, "NAME"):
 			rest[i] = name
 		case !isOnlyFile(rest[i]):
-			return nil, operate.UsageError{Err: fmt.Errorf("%s takes no context, so %s is not allowed; for a file of that name, write ./%[2]s",
+			return nil, cmdline.UsageError{Err: fmt.Errorf("%s takes no context, so %s is not allowed; for a file of that name, write ./%[2]s",
 				c.CommandPath(), rest[i])}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // leafCommands returns the commands below c that have no subcommands.
@@ -33,7 +34,7 @@ func parsed(t *testing.T, line ...string) (context, arguments string, err error)
 		c.RunE = func(c *cobra.Command, args []string) error {
 			if c.DisableFlagParsing {
 				if err := c.Flags().Parse(doubleDashes(c.Flags(), args)); err != nil {
-					return operate.UsageError{Err: err}
+					return cmdline.UsageError{Err: err}
 				}
 				args = c.Flags().Args()
 			}

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	markdown "github.com/troupekeeper/troupe/cmd/internal/help"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/terminal"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
@@ -48,7 +48,7 @@ func addHelp(root *cobra.Command, m manual) {
 			case !c.Flags().Changed("man"):
 				return m.help(c, root, args)
 			case len(args) > 0:
-				return operate.UsageError{Err: errors.New("--man takes a directory and no other arguments")}
+				return cmdline.UsageError{Err: errors.New("--man takes a directory and no other arguments")}
 			}
 			return writeManPages(root, manDir)
 		},
@@ -92,7 +92,7 @@ func (m manual) showMatches(out io.Writer, text string) error {
 	if found := m.search(text); len(found) > 0 {
 		return show(out, func(o markdown.Options) string { return formatMatches(found, o) })
 	}
-	return operate.UsageError{Err: fmt.Errorf("no command or topic is named %q, and the manual does not mention it; the topics are: %s",
+	return cmdline.UsageError{Err: fmt.Errorf("no command or topic is named %q, and the manual does not mention it; the topics are: %s",
 		text, strings.Join(m.topics(), ", "))}
 }
 

@@ -10,11 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/internal/command/limit"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // runLimit runs troupe limit at a member's client port, or at its admin port on systems that recognize a local user only there.
@@ -189,7 +189,7 @@ func TestLimitUsage(t *testing.T) {
 		"add --block", "add --path /a", "add --path /a --rate 1 --block", "add --path /a --rate 0", "add --path /a --rate NaN",
 		"add --path /a --block --for 0s", "remove", "remove --all --path /a",
 	} {
-		if r := cmdtest.Run(t, limit.New(), strings.Fields(args)...); !errors.As(r.Err, new(operate.UsageError)) {
+		if r := cmdtest.Run(t, limit.New(), strings.Fields(args)...); !errors.As(r.Err, new(cmdline.UsageError)) {
 			t.Errorf("limit %s: %v", args, r.Err)
 		}
 	}

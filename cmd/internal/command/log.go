@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
@@ -84,10 +85,10 @@ func newLogDumpCommand() *cobra.Command {
 func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 	filter, err := f.filter.parse()
 	if err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	if f.tail < 0 {
-		return operate.UsageError{Err: fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
+		return cmdline.UsageError{Err: fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
 	}
 	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
 		return dump.Log(ctx, dump.LogOptions{
@@ -131,7 +132,7 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 		return f.runCut(cmd, args, style)
 	}
 	if f.yes {
-		return operate.UsageError{Err: errors.New("--yes requires --cut")}
+		return cmdline.UsageError{Err: errors.New("--yes requires --cut")}
 	}
 	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
 		return dump.CheckLog(ctx, in.fs, in.place, style, cmd.OutOrStdout())
@@ -140,11 +141,11 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 
 func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style dump.Style) error {
 	if len(args) > 0 || f.where.isSet() {
-		return operate.UsageError{Err: errors.New("--cut already names the file: do not pass another file, directory or configuration")}
+		return cmdline.UsageError{Err: errors.New("--cut already names the file: do not pass another file, directory or configuration")}
 	}
 	file, off, err := txnlog.ParseCut(f.cut)
 	if err != nil {
-		return operate.UsageError{Err: fmt.Errorf("--cut: %w", err)}
+		return cmdline.UsageError{Err: fmt.Errorf("--cut: %w", err)}
 	}
 	whole, err := dump.Cut(cmd.Context(), dump.CutOptions{
 		FS: disk.OSFS{}, File: file, Offset: off, Style: style, Out: cmd.OutOrStdout(),

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
@@ -174,7 +175,7 @@ func (f *whereFlags) read(cmd *cobra.Command, args []string, kind userfile.Kind,
 // verdict turns the outcome into an exit code: 1 is for damage alone, so that a script can rely on it.
 func verdict(whole bool, err error) error {
 	if err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	if !whole {
 		return operate.ExitCode(1)
@@ -184,7 +185,7 @@ func verdict(whole bool, err error) error {
 
 func atMostOneArg(cmd *cobra.Command, args []string) error {
 	if err := cobra.MaximumNArgs(1)(cmd, args); err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	return nil
 }

@@ -35,6 +35,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/process"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // Program is the troupe binary, or a custom build of it.
@@ -53,7 +54,7 @@ func (p Program) Run(args []string) int {
 	useWritableTempDir()
 	args, err := process.FromImage(args)
 	if err != nil {
-		return exitWith(operate.UsageError{Err: err})
+		return exitWith(cmdline.UsageError{Err: err})
 	}
 	root := p.newRoot()
 	if p.Custom && len(args) > 0 && args[0] == "completion" {
@@ -174,7 +175,7 @@ func codeOf(err error) int {
 	switch {
 	case errors.As(err, &code):
 		return int(code)
-	case errors.As(err, &operate.UsageError{}), errors.As(err, &cli.UsageError{}):
+	case errors.As(err, &cmdline.UsageError{}):
 		return 2
 	}
 	return server.ExitCode(err)

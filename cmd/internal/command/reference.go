@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/help"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/cmd/internal/shell"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // flagGroups lists the headings of long lists of flags, in the order in which they are shown.
@@ -58,7 +58,7 @@ func writeManPages(root *cobra.Command, dir string) error {
 	if text := os.Getenv("SOURCE_DATE_EPOCH"); text != "" {
 		seconds, err := strconv.ParseInt(text, 10, 64)
 		if err != nil {
-			return operate.UsageError{Err: fmt.Errorf("invalid SOURCE_DATE_EPOCH %q: expected seconds since 1970", text)}
+			return cmdline.UsageError{Err: fmt.Errorf("invalid SOURCE_DATE_EPOCH %q: expected seconds since 1970", text)}
 		}
 		date = time.Unix(seconds, 0).UTC().Format(time.DateOnly)
 	}

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/process"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 func (p Program) newServeCommand() *cobra.Command {
@@ -40,7 +40,7 @@ func (p Program) serve(out io.Writer, f *process.Flags, args []string) error {
 	if f.HelpConfig {
 		text, err := process.DescribeKeys(args, p.Stages)
 		if err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		_, err = io.WriteString(out, text)
 		return err
@@ -50,7 +50,7 @@ func (p Program) serve(out io.Writer, f *process.Flags, args []string) error {
 		return err
 	}
 	if err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	if err := f.PrepareProcess(conf, profiles()); err != nil {
 		return err

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/command/dump"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
@@ -69,7 +69,7 @@ func newSnapshotDumpCommand() *cobra.Command {
 func (f *snapshotDumpFlags) run(cmd *cobra.Command, args []string) error {
 	filter, err := (&filterFlags{path: f.path, session: f.session}).parse()
 	if err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	return f.where.read(cmd, args, userfile.Snapshot, func(ctx context.Context, in stored) (bool, error) {
 		return dump.Snapshot(ctx, dump.SnapshotOptions{

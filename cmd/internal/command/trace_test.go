@@ -19,11 +19,11 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	tracecmd "github.com/troupekeeper/troupe/cmd/internal/command/trace"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature/trace"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // plantedDelay is the least time that the slow part of a test takes.
@@ -248,7 +248,7 @@ func TestTraceRejectsInvalidFlags(t *testing.T) {
 		"--path=", "--path=app", "--path=/app/", "--session=x", "--session=", "--user=", "--address=host", "--address=10.0.0.1:2181",
 		"--slower=-1s", "--for=-1s", "--from=file --for=1s",
 	} {
-		if r := cmdtest.Run(t, tracecmd.New(), strings.Fields(args)...); !errors.As(r.Err, new(operate.UsageError)) {
+		if r := cmdtest.Run(t, tracecmd.New(), strings.Fields(args)...); !errors.As(r.Err, new(cmdline.UsageError)) {
 			t.Errorf("%s: %v", args, r.Err)
 		}
 	}

@@ -12,11 +12,12 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
 	"github.com/troupekeeper/troupe/server/process"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // checkUsage makes all commands below root handle invalid arguments and flags alike: they return a usage error with a suggestion.
 func checkUsage(root *cobra.Command) {
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return operate.UsageError{Err: nearestFlag(c, err)} })
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return cmdline.UsageError{Err: nearestFlag(c, err)} })
 	for _, c := range root.Commands() {
 		checkArgs(c)
 	}
@@ -26,14 +27,14 @@ func checkArgs(c *cobra.Command) {
 	if check := c.Args; check != nil {
 		c.Args = func(c *cobra.Command, args []string) error {
 			err := check(c, args)
-			if err == nil || errors.As(err, &operate.UsageError{}) {
+			if err == nil || errors.As(err, &cmdline.UsageError{}) {
 				return err
 			}
 			if strings.Contains(err.Error(), "arg(s)") { // cobra's message gives only the number of arguments
-				return operate.UsageError{Err: fmt.Errorf("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))}
+				return cmdline.UsageError{Err: fmt.Errorf("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))}
 			}
 			// Cobra reports every surplus argument as an unknown command.
-			return operate.UsageError{Err: errors.New(strings.Replace(err.Error(), "unknown command", "unexpected argument", 1))}
+			return cmdline.UsageError{Err: errors.New(strings.Replace(err.Error(), "unknown command", "unexpected argument", 1))}
 		}
 	}
 	for _, below := range c.Commands() {
@@ -49,7 +50,7 @@ func checkEmpty(c *cobra.Command, args []string) error {
 		checked = 1
 	}
 	if err := process.CheckEmpty(c.Flags(), args, checked); err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	return nil
 }
@@ -78,14 +79,14 @@ func unknownCommand(root *cobra.Command, args []string) error {
 	word := rest[at]
 	meant := nearest(c.Commands(), word)
 	if at > 0 && meant == word { // cobra has taken the command for the value of the flag before it
-		return operate.UsageError{Err: fmt.Errorf("%s must come after the command: write %s %s first", rest[at-1], c.CommandPath(), word)}
+		return cmdline.UsageError{Err: fmt.Errorf("%s must come after the command: write %s %s first", rest[at-1], c.CommandPath(), word)}
 	}
 	if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
 		meant = "troupe cli " + word
 	} else if c == root && usualNames[word] != "" {
 		meant = "troupe " + usualNames[word]
 	}
-	return operate.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
+	return cmdline.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
 		didYouMean("", meant), c.CommandPath())}
 }
 

@@ -20,20 +20,12 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
 // DefaultServer is the client address of a server that was started without a configuration.
 const DefaultServer = "127.0.0.1:2181"
-
-// UsageError reports an invalid command line. The process exits with code 2.
-type UsageError struct{ Err error }
-
-// Error implements error.
-func (e UsageError) Error() string { return e.Err.Error() }
-
-// Unwrap returns the underlying error.
-func (e UsageError) Unwrap() error { return e.Err }
 
 // ExitCode is an error that makes the process exit with that code without printing anything further.
 type ExitCode int
@@ -93,7 +85,7 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 		return adminport.Options{}, Interrupted
 	}
 	if err != nil {
-		return adminport.Options{}, UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
+		return adminport.Options{}, cmdline.UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
 	}
 	for _, note := range to.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
@@ -121,7 +113,7 @@ func (f *Flags) checkChroot(cmd *cobra.Command) error {
 	if chroot == "" || !affected {
 		return nil
 	}
-	return UsageError{Err: fmt.Errorf("%s cannot apply the chroot %s: pass --server %s, and give the full path, starting with %[2]s",
+	return cmdline.UsageError{Err: fmt.Errorf("%s cannot apply the chroot %s: pass --server %s, and give the full path, starting with %[2]s",
 		cmd.Name(), text.Printable(chroot), text.ShellWord(strings.Join(servers, ",")))}
 }
 
@@ -133,7 +125,7 @@ func (f *Flags) guard(cmd *cobra.Command, of connect.Context, o adminport.Option
 	}
 	o.HTTP = of.Guard(o.HTTP, func() error { return f.consent(cmd, "Continue?") })
 	if err := o.Check(); err != nil {
-		return o, UsageError{Err: err}
+		return o, cmdline.UsageError{Err: err}
 	}
 	return o, nil
 }
@@ -192,7 +184,8 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 	}
 	answer := prompter(cmd)
 	if answer == nil {
-		return UsageError{Err: errors.New("confirmation required, but standard input is not a terminal: " + question + " Pass --yes to confirm")}
+		return cmdline.UsageError{Err: errors.New("confirmation required, but standard input is not a terminal: " + question +
+			" Pass --yes to confirm")}
 	}
 	if a := strings.ToLower(strings.TrimSpace(answer(question + " [y/N] "))); a == "y" || a == "yes" {
 		return nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/notation"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // Moment parses a point in the past: a duration ago such as 2h, a time as in notation.Past, or a zxid such as 0x100000005. It returns
@@ -28,8 +29,8 @@ func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid,
 	}
 	at, err = notation.Past(text, now)
 	if errors.Is(err, notation.ErrNotATime) {
-		return at, 0, UsageError{Err: fmt.Errorf("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as 2h "+
-			"or 7d, or a zxid such as 0x100000005", flag, text)}
+		return at, 0, cmdline.UsageError{Err: fmt.Errorf("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as "+
+			"2h or 7d, or a zxid such as 0x100000005", flag, text)}
 	}
 	if _, notInstant := notation.Instant(text, time.UTC); notInstant != nil {
 		if err := checkZone(flag, now); err != nil {
@@ -38,9 +39,9 @@ func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid,
 	}
 	switch {
 	case err != nil:
-		return at, 0, UsageError{Err: fmt.Errorf("%s %q: %w", flag, text, err)}
+		return at, 0, cmdline.UsageError{Err: fmt.Errorf("%s %q: %w", flag, text, err)}
 	case at.After(now):
-		return at, 0, UsageError{Err: fmt.Errorf("%s %q is in the future: the current time is %s",
+		return at, 0, cmdline.UsageError{Err: fmt.Errorf("%s %q is in the future: the current time is %s",
 			flag, text, now.Format("2006-01-02 15:04:05 MST"))}
 	}
 	return at, 0, nil
@@ -56,7 +57,7 @@ func checkZone(flag string, now time.Time) error {
 		return nil
 	}
 	if _, err := time.LoadLocation(name); err != nil {
-		return UsageError{Err: fmt.Errorf("%s: unknown time zone %q in TZ: set it to a name such as Europe/Berlin, "+
+		return cmdline.UsageError{Err: fmt.Errorf("%s: unknown time zone %q in TZ: set it to a name such as Europe/Berlin, "+
 			"or give a time with its offset, such as 2026-01-31T03:12:00+01:00", flag, name)}
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/bucket"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
@@ -41,7 +42,7 @@ func openInput(ctx context.Context, cmd *cobra.Command, keys *encryption.Keys, n
 // checkLocation rejects a URL that is invalid or has an unsupported scheme.
 func checkLocation(name string) error {
 	if err := bucket.Check(name); err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	return nil
 }
@@ -82,4 +83,4 @@ func addEnsembleFlag(c *cobra.Command, id *messages.EnsembleID) {
 		})
 }
 
-var errEnsembleFlag = operate.UsageError{Err: errors.New("--from-ensemble requires a directory or an s3:// prefix as the argument")}
+var errEnsembleFlag = cmdline.UsageError{Err: errors.New("--from-ensemble requires a directory or an s3:// prefix as the argument")}

@@ -20,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup/encryption"
 	"github.com/troupekeeper/troupe/persistence/bucket"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const listLong = `Lists the backups in backup.dir of a running ensemble, the range of time that "troupe backup restore --at" covers, and
@@ -96,7 +97,7 @@ func catalogSource(
 		return nil, err
 	}
 	if !directory {
-		return nil, operate.UsageError{Err: fmt.Errorf("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
+		return nil, cmdline.UsageError{Err: fmt.Errorf("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
 			shellQuote(args[0]))}
 	}
 	keys, err := operate.LoadBackupKeys(cmd)

@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup/encryption"
 	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
@@ -77,13 +78,13 @@ func newRestore() *cobra.Command {
 			ctx, stop := operate.Context(cmd)
 			defer stop()
 			if f.diff && !f.dryRun {
-				return operate.UsageError{Err: errors.New("--diff requires --dry-run")}
+				return cmdline.UsageError{Err: errors.New("--diff requires --dry-run")}
 			}
 			if cmd.Flags().Changed("keep-users") {
 				f.keepUsers = &keepUsers
 			}
 			if !keepUsers && f.path != "" {
-				return operate.UsageError{Err: errors.New("--keep-users=false requires a full restore: --path always keeps the users")}
+				return cmdline.UsageError{Err: errors.New("--keep-users=false requires a full restore: --path always keeps the users")}
 			}
 			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}, close: func() {}}
 			err := r.execute(ctx, args)

@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup/encryption"
 	"github.com/troupekeeper/troupe/persistence/bucket"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
@@ -86,7 +87,7 @@ func newSave() *cobra.Command {
 
 func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) error {
 	if userfile.IsStdout(file) && screen.Width(cmd.OutOrStdout()) > 0 {
-		return operate.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
+		return cmdline.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
 			"with | or >")}
 	}
 	directory, err := isDirectory(ctx, file)
@@ -160,10 +161,10 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 func (s *saveRun) check(ctx context.Context, cmd *cobra.Command, file string) (err error) {
 	switch encrypted := strings.HasSuffix(file, encryption.Suffix); {
 	case encrypted && s.keys == nil:
-		return operate.UsageError{Err: fmt.Errorf("%s ends in .age, but no key file is set: pass --key-file, or specify a name without .age "+
+		return cmdline.UsageError{Err: fmt.Errorf("%s ends in .age, but no key file is set: pass --key-file, or specify a name without .age "+
 			"to save the backup unencrypted", shellQuote(file))}
 	case !encrypted && s.keys != nil && !userfile.IsStdout(file) && !userfile.IsStream(file):
-		return operate.UsageError{Err: fmt.Errorf("a key file is set, so the name must end in .age: specify %s, or pass --key-file= to save "+
+		return cmdline.UsageError{Err: fmt.Errorf("a key file is set, so the name must end in .age: specify %s, or pass --key-file= to save "+
 			"the backup unencrypted", shellQuote(s.keys.Name(file)))}
 	}
 	if bucket.IsURL(file) {

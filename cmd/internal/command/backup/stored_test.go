@@ -12,12 +12,12 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // fail runs a command line that must fail with an error that contains want.
@@ -73,7 +73,7 @@ func TestOtherSchemesAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"save", "list", "inspect", "restore"} {
 		err := cmdtest.Run(t, New(), command, "gs://bucket/x.backup").Err
-		if !errors.As(err, new(operate.UsageError)) || !strings.Contains(err.Error(), "unsupported URL scheme gs://") {
+		if !errors.As(err, new(cmdline.UsageError)) || !strings.Contains(err.Error(), "unsupported URL scheme gs://") {
 			t.Errorf("%s: %v", command, err)
 		}
 	}

@@ -15,13 +15,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 // subtree restores only the subtree at path. Sessions and all other nodes are unaffected.
 func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 	if !messages.ValidPath(path) {
-		return operate.UsageError{Err: fmt.Errorf("invalid --path %q: a path must start with / and must not end with /", path)}
+		return cmdline.UsageError{Err: fmt.Errorf("invalid --path %q: a path must start with / and must not end with /", path)}
 	}
 	if err := r.connect(ctx); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // result is the JSON document of server/feature/extensions.
@@ -89,7 +90,7 @@ func post(cmd *cobra.Command, o adminport.Options, id string, query url.Values) 
 		Feature: "skipping commits", Method: http.MethodPost, Path: "/consumers/" + url.PathEscape(id) + "/skip", Query: query,
 	})
 	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusBadRequest {
-		return r, operate.UsageError{Err: err}
+		return r, cmdline.UsageError{Err: err}
 	}
 	return r, err
 }

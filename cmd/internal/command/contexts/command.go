@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/terminal"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/limited"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
@@ -68,7 +68,7 @@ func listCommand() *cobra.Command {
 		f := access()
 		rows, err := contexts(f)
 		if err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		if asJSON {
 			e := json.NewEncoder(c.OutOrStdout())
@@ -158,10 +158,10 @@ func useCommand() *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		name := strings.Join(args, "")
 		if none == (name != "") {
-			return operate.UsageError{Err: errors.New("context use: expected the name of a context, or --none")}
+			return cmdline.UsageError{Err: errors.New("context use: expected the name of a context, or --none")}
 		}
 		if err := access().Use(name); err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		if none {
 			fmt.Fprintln(c.ErrOrStderr(), "The current context is now unset.")
@@ -184,7 +184,7 @@ func setCommand() *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		notes, err := f.Save(args[0], unset)
 		if err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		for _, note := range notes {
 			fmt.Fprintln(c.ErrOrStderr(), "warning:", note)
@@ -206,15 +206,15 @@ func showCommand() *cobra.Command {
 			err = errors.New("context show: there is no current context; specify a name")
 		}
 		if err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		file, err := f.File()
 		if err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		p, err := file.Find(name)
 		if err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		for _, s := range p.Settings {
 			fmt.Fprintf(c.OutOrStdout(), "%s = %s\n", s.Key, text.Printable(connect.Shown(s)))
@@ -228,7 +228,7 @@ func removeCommand() *cobra.Command {
 	c := &cobra.Command{Use: "remove NAME", Short: "Remove a context; the ensemble is not affected", Args: cobra.ExactArgs(1)}
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if err := access().Remove(args[0]); err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		return nil
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/terminal"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
@@ -55,7 +55,7 @@ func (f *ensembleFlags) run(cmd *cobra.Command, stages []custom.Spec) error {
 	}
 	settings, err := parseSettings(f.pairs)
 	if err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	out := cmd.OutOrStdout()
 	layout, release, err := f.layout(cmd, out)
@@ -66,7 +66,7 @@ func (f *ensembleFlags) run(cmd *cobra.Command, stages []custom.Spec) error {
 	layout.Settings = settings
 	layout.Stages = stages
 	if err := layout.checkSettings(cmd.ErrOrStderr()); err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	binary, err := os.Executable()
 	if err != nil {
@@ -165,7 +165,7 @@ func (f *ensembleFlags) compare(cmd *cobra.Command, found ensembleLayout) error 
 		{"base-port", f.basePort, found.Servers[0].ClientPort},
 	} {
 		if cmd.Flags().Changed(c.flag) && c.asked != c.has {
-			return operate.UsageError{Err: fmt.Errorf("%s contains an ensemble created with --%s %d, not %d: omit the flag, choose another "+
+			return cmdline.UsageError{Err: fmt.Errorf("%s contains an ensemble created with --%s %d, not %d: omit the flag, choose another "+
 				"--data-dir, or remove the directory", found.Folder, c.flag, c.has, c.asked)}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // ensembleServer is one server of an ensemble on this machine. Every address is on loopback.
@@ -82,11 +83,11 @@ func planEnsemble(folder string, voters, observers, basePort int, free func(int)
 	total := voters + observers
 	switch {
 	case voters < 1 || observers < 0 || total > ensembleMost:
-		return l, operate.UsageError{Err: fmt.Errorf("invalid size of %d servers and %d observers: the ensemble needs at least one voting "+
+		return l, cmdline.UsageError{Err: fmt.Errorf("invalid size of %d servers and %d observers: the ensemble needs at least one voting "+
 			"server and at most %d members",
 			voters, observers, ensembleMost)}
 	case basePort < 1 || basePort+total-1 > 65535:
-		return l, operate.UsageError{Err: fmt.Errorf("invalid --base-port %d: must be between 1 and %d for %d servers",
+		return l, cmdline.UsageError{Err: fmt.Errorf("invalid --base-port %d: must be between 1 and %d for %d servers",
 			basePort, 65536-total, total)}
 	}
 	taken := map[int]bool{}

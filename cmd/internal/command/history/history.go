@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/history"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
@@ -68,10 +69,10 @@ func New() *cobra.Command {
 			return err
 		}
 		if query.diff != (len(args) == 3) || len(args) == 2 || query.diff && query.value != "" {
-			return operate.UsageError{Err: errors.New("history: --diff takes two zxids: troupe history PATH --diff 0x100000005 0x100000009")}
+			return cmdline.UsageError{Err: errors.New("history: --diff takes two zxids: troupe history PATH --diff 0x100000005 0x100000009")}
 		}
 		if query.limit < 1 || query.limit > history.MostChanges {
-			return operate.UsageError{Err: fmt.Errorf("invalid --limit %d: must be between 1 and %d", query.limit, history.MostChanges)}
+			return cmdline.UsageError{Err: fmt.Errorf("invalid --limit %d: must be between 1 and %d", query.limit, history.MostChanges)}
 		}
 		shell := operate.ShellOf(cmd.Context())
 		path := shell.ServerPath(args[0])
@@ -114,7 +115,7 @@ func New() *cobra.Command {
 
 func checkPath(path string) error {
 	if !messages.ValidPath(path) {
-		return operate.UsageError{Err: fmt.Errorf("invalid path %q: it must start with / and must not end with /", path)}
+		return cmdline.UsageError{Err: fmt.Errorf("invalid path %q: it must start with / and must not end with /", path)}
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const long = `Removes one member, identified by its id or its address (host or host:port). Use it before you stop a server
@@ -42,7 +43,7 @@ func New() *cobra.Command {
 				return cobra.ExactArgs(1)(cmd, args)
 			}
 			if len(args) > 0 || above < 1 {
-				return operate.UsageError{Err: errors.New("--above requires an id of at least 1, and cannot be combined with a member")}
+				return cmdline.UsageError{Err: errors.New("--above requires an id of at least 1, and cannot be combined with a member")}
 			}
 			return nil
 		},
@@ -60,7 +61,7 @@ func New() *cobra.Command {
 
 func run(cmd *cobra.Command, f *operate.Flags, member string) error {
 	if id, err := strconv.Atoi(member); member == "" || err == nil && (id < 1 || id > messages.MaxServerID) {
-		return operate.UsageError{Err: fmt.Errorf("invalid member %q: specify its host, or its id from 1 to %d", member, messages.MaxServerID)}
+		return cmdline.UsageError{Err: fmt.Errorf("invalid member %q: specify its host, or its id from 1 to %d", member, messages.MaxServerID)}
 	}
 	ctx, stop := operate.Context(cmd)
 	defer stop()

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // New returns the prepare-rollback command.
@@ -28,7 +29,7 @@ func NewRollback() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if r.name = args[0]; r.replicas < 1 || r.checksum == "" {
-				return operate.UsageError{Err: errors.New("--replicas and --checksum are required")}
+				return cmdline.UsageError{Err: errors.New("--replicas and --checksum are required")}
 			}
 			if err := prepareRollback(cmd, f, r); err != nil {
 				return fmt.Errorf("%w\nIf Helm now reports that another operation is in progress, delete its record of this rollback: "+

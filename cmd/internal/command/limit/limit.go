@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // setting, change and report are the JSON documents of server/feature/limits, which validates them.
@@ -64,7 +65,7 @@ func New() *cobra.Command {
 	return c
 }
 
-func usage(text string) error { return operate.UsageError{Err: errors.New(text)} }
+func usage(text string) error { return cmdline.UsageError{Err: errors.New(text)} }
 
 // once is a flag that must be neither empty nor repeated. Otherwise an unset shell variable would widen a limit, and a second value would
 // silently replace the first.
@@ -227,7 +228,7 @@ func request(cmd *cobra.Command, f *operate.Flags, method string, body []byte) (
 	}
 	r, err = operate.Do[report](ctx, o, operate.Request{Feature: "limits", Method: method, Path: "/limits", Body: body})
 	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusBadRequest {
-		return r, operate.UsageError{Err: err}
+		return r, cmdline.UsageError{Err: err}
 	}
 	for _, warning := range r.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", text.Printable(warning))

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const lockLong = `Waits for the lock at PATH, runs the command, and releases the lock when the command and all its descendants have
@@ -96,7 +96,7 @@ func NewLock(addTarget func(*cobra.Command) *Target) *cobra.Command {
 	set.BoolVar(&f.kazoo, "kazoo", false, "share the lock with Python's Kazoo instead of Java's Curator")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
 		if err := cmp.Or(f.check(cmd.Flags().Changed), checkFlockFlags(cmd)); err != nil {
-			return operate.UsageError{Err: fmt.Errorf("lock: %w", err)}
+			return cmdline.UsageError{Err: fmt.Errorf("lock: %w", err)}
 		}
 		return nil
 	}
@@ -267,7 +267,7 @@ func (l *locker) whyTimedOut() error {
 func (l *locker) chooseGrace() error {
 	timeout := l.granted
 	if l.grace > timeout/maxGraceShare {
-		return operate.UsageError{Err: fmt.Errorf("lock: --grace %v needs a session timeout of at least %v, but the server granted %v; "+
+		return cmdline.UsageError{Err: fmt.Errorf("lock: --grace %v needs a session timeout of at least %v, but the server granted %v; "+
 			"raise --timeout, and if necessary the servers' maxSessionTimeout", l.grace, l.grace*maxGraceShare, timeout)}
 	}
 	l.job.Grace = cmp.Or(l.grace, timeout/graceShare)

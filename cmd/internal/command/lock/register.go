@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const registerLong = `Creates the ephemeral node PATH with the value DATA, runs the command, and deletes the node when the command exits.
@@ -53,7 +53,7 @@ func NewRegister(addTarget func(*cobra.Command) *Target) *cobra.Command {
 	drain := cmd.Flags().Duration("drain", 0, "on a signal to exit, delete the node first, and forward the signal after this time, such as 5s")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if *drain < 0 {
-			return operate.UsageError{Err: fmt.Errorf("register: invalid --drain %v: it must not be negative", *drain)}
+			return cmdline.UsageError{Err: fmt.Errorf("register: invalid --drain %v: it must not be negative", *drain)}
 		}
 		return nil
 	}

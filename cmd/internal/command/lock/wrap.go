@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
@@ -63,7 +64,7 @@ func runE(target *Target, operands string, run func(*invocation) error) func(*co
 	return func(cmd *cobra.Command, args []string) error {
 		v := &invocation{cmd: cmd, target: target}
 		if err := v.parse(operands, args); err != nil {
-			return operate.UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
+			return cmdline.UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
 		}
 		var err error
 		if v.job.Path, err = Find(v.job.Args[0]); err != nil {
@@ -116,7 +117,7 @@ func (v *invocation) resolve() error {
 		_, _, err = client.ParseServers(v.target.Servers)
 	}
 	if err != nil {
-		return operate.UsageError{Err: fmt.Errorf("%s: %w", v.cmd.Name(), err)}
+		return cmdline.UsageError{Err: fmt.Errorf("%s: %w", v.cmd.Name(), err)}
 	}
 	for _, note := range to.Notes {
 		v.notice("warning: %s", note)
@@ -213,7 +214,7 @@ func (v *invocation) disconnect(conn *client.Conn) {
 
 // exit prints an error of troupe's own, and returns an error with the right exit code.
 func (v *invocation) exit(err error) error {
-	if err == nil || errors.As(err, new(operate.ExitCode)) || errors.As(err, new(operate.UsageError)) {
+	if err == nil || errors.As(err, new(operate.ExitCode)) || errors.As(err, new(cmdline.UsageError)) {
 		return err
 	}
 	var start *StartError

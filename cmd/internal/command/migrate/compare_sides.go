@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
@@ -75,7 +76,7 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 		if errors.Is(err, connect.ErrInterrupted) {
 			return o, operate.Interrupted
 		}
-		return o, operate.UsageError{Err: fmt.Errorf("compare: %s: %w", letter, err)}
+		return o, cmdline.UsageError{Err: fmt.Errorf("compare: %s: %w", letter, err)}
 	}
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	servers := set.String(serverFlag, "", "")

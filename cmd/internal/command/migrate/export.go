@@ -25,6 +25,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
@@ -85,7 +86,7 @@ func newExportRun() *exportRun {
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if err := e.check(); err != nil {
-				return operate.UsageError{Err: err}
+				return cmdline.UsageError{Err: err}
 			}
 			ctx, stop := operate.Context(e.cmd)
 			defer stop()
@@ -164,7 +165,7 @@ func (e *exportRun) repeat(ctx context.Context) error {
 			continue
 		case err != nil && ctx.Err() != nil:
 			return stale
-		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(operate.UsageError)), errors.Is(err, errLossy):
+		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(cmdline.UsageError)), errors.Is(err, errLossy):
 			return fmt.Errorf("%s was not updated: %w", e.dir, err) // only the operator can resolve these
 		case err != nil:
 			stale = fmt.Errorf("%s may be out of date, because the last export failed: %w", e.dir, err)
@@ -296,7 +297,7 @@ func (e *exportRun) loadDir(name string) (state, error) {
 	if stat, err := os.Stat(name); err == nil && !stat.IsDir() {
 		conf, _, err := operate.LoadConfig(name, nil, nil)
 		if err != nil {
-			return state{}, operate.UsageError{Err: err}
+			return state{}, cmdline.UsageError{Err: err}
 		}
 		data, log = conf.Data.Dir, conf.Data.LogDir
 	}

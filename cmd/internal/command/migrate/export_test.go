@@ -17,13 +17,13 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // ensemble is a fake server that responds with a backup of a growing tree. It fails the second request.
@@ -222,7 +222,7 @@ func TestExportUsedWrongly(t *testing.T) {
 		"", "--zookeeper x --release 3.3", "--zookeeper x --every 1ms", "--zookeeper x --every 1h --data y", "--zookeeper x --data y --server z",
 		"--zookeeper x --myid 0",
 	} {
-		if err := cmdtest.Run(t, NewExport(), strings.Fields(args)...).Err; !errors.As(err, new(operate.UsageError)) {
+		if err := cmdtest.Run(t, NewExport(), strings.Fields(args)...).Err; !errors.As(err, new(cmdline.UsageError)) {
 			t.Errorf("%q: %v", args, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
@@ -67,7 +68,7 @@ func (i *importRun) run(source string) error {
 	i.source = source
 	warnings, err := i.configure()
 	if err != nil {
-		return operate.UsageError{Err: fmt.Errorf("import: %w", err)}
+		return cmdline.UsageError{Err: fmt.Errorf("import: %w", err)}
 	}
 	store := server.ImportStore(i.conf)
 	store.Import.Member, store.Import.RefusePartial = i.member, !i.partial

@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // writeZooKeeperDir creates the data directory of a standalone ZooKeeper with a container, a TTL node, and an ephemeral node with its
@@ -89,7 +89,7 @@ func TestImport(t *testing.T) {
 
 // A failed import leaves no files behind.
 func TestImportFails(t *testing.T) {
-	if _, err := runImport(t, filepath.Join(t.TempDir(), "none")); !errors.As(err, &operate.UsageError{}) {
+	if _, err := runImport(t, filepath.Join(t.TempDir(), "none")); !errors.As(err, &cmdline.UsageError{}) {
 		t.Errorf("no folder: %v", err)
 	}
 	empty := t.TempDir()

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const long = `Creates the directory NAME with a Go module: a complete troupe binary with one custom stage, its tests and a README.
@@ -34,7 +34,7 @@ func New() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := args[0]
 			if err := checkName(name); err != nil {
-				return operate.UsageError{Err: err}
+				return cmdline.UsageError{Err: err}
 			}
 			src, err := findSource(cmd.Context(), clone, thisProcess())
 			if err != nil {

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	_ "github.com/troupekeeper/troupe/server/config" // registers the built-in stages
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 func read(t *testing.T, path ...string) string {
@@ -65,7 +65,7 @@ func TestNeverOverwrites(t *testing.T) {
 
 func TestInvalidNames(t *testing.T) {
 	for _, name := range []string{"", "My", "a_b", "../up", "a/b", "1st", "a-", "a\n", "v2", "nul", "audit", strings.Repeat("a", 41)} {
-		if err := cmdtest.Run(t, New(), name, "--dir", t.TempDir()).Err; !errors.As(err, &operate.UsageError{}) {
+		if err := cmdtest.Run(t, New(), name, "--dir", t.TempDir()).Err; !errors.As(err, &cmdline.UsageError{}) {
 			t.Errorf("%q: got %v, want a usage error", name, err)
 		}
 	}

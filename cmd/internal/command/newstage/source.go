@@ -12,8 +12,8 @@ import (
 	"runtime"
 	"runtime/debug"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/persistence/limited"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const troupeModule = "github.com/troupekeeper/troupe"
@@ -63,7 +63,7 @@ func findSource(ctx context.Context, named string, o origin) (source, error) {
 	if named != "" {
 		dir, err := filepath.Abs(named)
 		if err != nil || !isClone(dir) {
-			return source{}, operate.UsageError{Err: fmt.Errorf("invalid --source %s: it has no go.mod of the module %s; "+
+			return source{}, cmdline.UsageError{Err: fmt.Errorf("invalid --source %s: it has no go.mod of the module %s; "+
 				"specify the top directory of a clone", named, troupeModule)}
 		}
 		return source{dir: dir}, nil
@@ -79,7 +79,7 @@ func findSource(ctx context.Context, named string, o origin) (source, error) {
 			return source{dir: dir}, nil
 		}
 	}
-	return source{}, operate.UsageError{Err: errors.New("cannot find Troupe's source code, which the new module needs: clone the " +
+	return source{}, cmdline.UsageError{Err: errors.New("cannot find Troupe's source code, which the new module needs: clone the " +
 		"repository, and pass the clone's directory with --source")}
 }
 

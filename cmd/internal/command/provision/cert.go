@@ -10,13 +10,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
-	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const certLong = `Issues, renews and revokes certificates with the CAs that troupe init created. The commands work on the files in
@@ -118,7 +116,7 @@ func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error
 			aliases, err = append(aliases, h), errors.Join(err, invalid)
 		}
 		if err != nil {
-			return operate.UsageError{Err: err}
+			return cmdline.UsageError{Err: err}
 		}
 		if _, err := loadSettings(c.dir); err != nil {
 			return err
@@ -187,11 +185,11 @@ func (c *certCommand) issueClients(b *batch, names []string, _ []host) ([]holder
 	for _, name := range names {
 		h := holder{client, name}
 		if !clientName.MatchString(name) {
-			return nil, operate.UsageError{Err: fmt.Errorf("invalid client name %q: use up to 64 ASCII letters, digits and . _ @ -, and start "+
+			return nil, cmdline.UsageError{Err: fmt.Errorf("invalid client name %q: use up to 64 ASCII letters, digits and . _ @ -, and start "+
 				"with a letter or a digit", name)}
 		}
 		if slices.Contains(holders, h) {
-			return nil, operate.UsageError{Err: fmt.Errorf("duplicate client name %q", name)}
+			return nil, cmdline.UsageError{Err: fmt.Errorf("duplicate client name %q", name)}
 		}
 		if err := errors.Join(c.checkNew(h), b.addClient(name, issuer, trustStore, c.days, Now())); err != nil {
 			return nil, err
@@ -204,7 +202,7 @@ func (c *certCommand) issueClients(b *batch, names []string, _ []host) ([]holder
 func (c *certCommand) issueMembers(b *batch, names []string, aliases []host) ([]holder, error) {
 	hosts, err := parseHosts(names)
 	if err != nil {
-		return nil, operate.UsageError{Err: err}
+		return nil, cmdline.UsageError{Err: err}
 	}
 	issuer, errCA := loadCA(c.dir, member)
 	l, errLedger := loadLedger(c.dir)
@@ -240,7 +238,7 @@ func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder,
 		holders = slices.DeleteFunc(holders, l.isRevoked)
 	}
 	if len(aliases) > 0 && !slices.ContainsFunc(holders, func(h holder) bool { return h.kind == member }) {
-		return nil, operate.UsageError{Err: errors.New("--alias applies only to members")}
+		return nil, cmdline.UsageError{Err: errors.New("--alias applies only to members")}
 	}
 	for _, h := range holders {
 		issuer, err := loadCA(c.dir, h.kind)
@@ -337,45 +335,6 @@ func (c *certCommand) list(cmd *cobra.Command, _ []string) error {
 		fmt.Fprintf(cmd.OutOrStdout(), "The %s CA is being replaced. The next step is: troupe cert rotate-ca %s\n", k, step)
 	}
 	return err
-}
-
-// print lists the certificates of holders and CAs. A keystore may have been moved to its machine, so a missing file is not an error.
-func (c *certCommand) print(cmd *cobra.Command, holders []holder, cas ...kind) error {
-	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "KIND\tNAME\tEXPIRES\tFILE")
-	l, failed := loadLedger(c.dir)
-	row := func(label, name, path string) {
-		path = filepath.Join(c.dir, path)
-		expires := "no file"
-		switch cert, err := readCertificate(path); {
-		case errors.Is(err, fs.ErrNotExist):
-		case err != nil:
-			expires, failed = "unreadable", errors.Join(failed, err)
-		default:
-			expires = cert.NotAfter.Format(time.DateOnly)
-			if Now().After(cert.NotAfter) {
-				expires += " (expired)"
-			}
-			if l.listed(cert) {
-				expires += " (revoked)"
-			}
-			names := []string{name}
-			for _, alias := range alternativeNames(cert) {
-				if alias.canonical() != host(name).canonical() {
-					names = append(names, string(alias))
-				}
-			}
-			name = strings.Join(names, ",")
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", label, name, expires, path)
-	}
-	for _, h := range holders {
-		row(string(h.kind), h.name, h.path())
-	}
-	for _, k := range cas {
-		row("CA", string(k), filepath.Join(adminDir, k.caFile()))
-	}
-	return errors.Join(failed, table.Flush())
 }
 
 // readCertificate returns the first certificate in a PEM file.

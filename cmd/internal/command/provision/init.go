@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const initLong = `Writes the files of a secure ensemble: TLS only, separate CAs for members and clients, required logins, a join token,
@@ -108,13 +109,13 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	extend := i.add || i.observer || i.remove || cmd.Flags().Changed("replace")
 	errFlags := errors.Join(i.check(extend, len(args)), checkDays(cmd.Flags()))
 	if err := errors.Join(err, errReplaced, errFlags, i.settings.checkZooKeeper(hosts)); err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	if err := i.settings.checkPreferred(hosts); err != nil {
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	}
 	if i.settings.ListenAll && len(hosts) > 1 && slices.ContainsFunc(hosts, host.loopback) {
-		return operate.UsageError{Err: errors.New("--listen-all cannot be used if one of several hosts is a loopback address: " +
+		return cmdline.UsageError{Err: errors.New("--listen-all cannot be used if one of several hosts is a loopback address: " +
 			"members on one machine would need the same ports")}
 	}
 	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment

@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const rotateLong = `Replaces the CAs in three steps, without a restart. After each step, copy the changed files to all hosts and
@@ -115,13 +115,13 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 	}
 	switch err := checkDays(cmd.Flags()); {
 	case err != nil:
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	case rotationSteps[step] == "":
-		return operate.UsageError{Err: fmt.Errorf("invalid step %q; allowed: trust, issue, finish", step)}
+		return cmdline.UsageError{Err: fmt.Errorf("invalid step %q; allowed: trust, issue, finish", step)}
 	case kinds[0] != member && kinds[0] != client:
-		return operate.UsageError{Err: fmt.Errorf("invalid --ca %q; allowed: member, client", c.only)}
+		return cmdline.UsageError{Err: fmt.Errorf("invalid --ca %q; allowed: member, client", c.only)}
 	case step != "issue" && cmd.Flags().Changed("days"):
-		return operate.UsageError{Err: errors.New("--days applies only to the step issue")}
+		return cmdline.UsageError{Err: errors.New("--days applies only to the step issue")}
 	}
 	s, l, holders, err := c.load()
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const long = `Disconnects clients of the fullest members, which turn each away once, so that it tries another member. Its session gets up to
@@ -75,7 +76,7 @@ func New() *cobra.Command {
 	omit := c.Flags().StringArray("skip-user", nil, "never move this `user`; repeatable")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *rate < 1 || *rate > 1000 {
-			return operate.UsageError{Err: fmt.Errorf("invalid --rate %d: must be between 1 and 1000", *rate)}
+			return cmdline.UsageError{Err: fmt.Errorf("invalid --rate %d: must be between 1 and 1000", *rate)}
 		}
 		ctx, stop := operate.Context(c)
 		defer stop()

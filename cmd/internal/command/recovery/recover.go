@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature/recovery"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const long = `Recovers an ensemble that has permanently lost a majority of its servers. The command compares the surviving servers and
@@ -81,11 +82,11 @@ func (c *command) run(args []string) error {
 	stopped := len(args)+len(c.dirs) > 0
 	switch {
 	case c.withdraw && (!stopped || len(c.with) > 0 || c.dryRun || c.loss != ""):
-		return operate.UsageError{Err: errors.New("recover: --withdraw takes only the data directory or zoo.cfg of a stopped server")}
+		return cmdline.UsageError{Err: errors.New("recover: --withdraw takes only the data directory or zoo.cfg of a stopped server")}
 	case stopped:
 		return c.stopped(ctx, args)
 	case len(c.with) > 0:
-		return operate.UsageError{Err: errors.New("recover: --with requires the data directory of a stopped server")}
+		return cmdline.UsageError{Err: errors.New("recover: --with requires the data directory of a stopped server")}
 	}
 	return c.running(ctx)
 }

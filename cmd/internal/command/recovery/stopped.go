@@ -22,6 +22,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/recovery"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // dataDir describes the data directories of a stopped server.
@@ -36,7 +37,7 @@ type dataDir struct {
 func (c *command) stopped(ctx context.Context, configs []string) error {
 	for _, id := range c.with {
 		if id < 1 || id > messages.MaxServerID {
-			return operate.UsageError{Err: fmt.Errorf("recover: invalid --with %d: server ids range from 1 to %d", id, messages.MaxServerID)}
+			return cmdline.UsageError{Err: fmt.Errorf("recover: invalid --with %d: server ids range from 1 to %d", id, messages.MaxServerID)}
 		}
 	}
 	var dirs []*dataDir
@@ -55,7 +56,7 @@ func (c *command) stopped(ctx context.Context, configs []string) error {
 		}
 		dirs = append(dirs, f)
 		if i := slices.IndexFunc(dirs, func(o *dataDir) bool { return o.id == f.id }); dirs[i] != f {
-			return operate.UsageError{Err: fmt.Errorf("recover: %s and %s both belong to server %d: specify only "+
+			return cmdline.UsageError{Err: fmt.Errorf("recover: %s and %s both belong to server %d: specify only "+
 				"one", dirs[i].data, f.data, f.id)}
 		}
 	}
@@ -172,7 +173,7 @@ func (c *command) locators(configs []string) (find []func() (*dataDir, error)) {
 		find = append(find, func() (*dataDir, error) {
 			conf, _, err := operate.LoadConfig(name, nil, nil)
 			if err != nil {
-				return nil, operate.UsageError{Err: err}
+				return nil, cmdline.UsageError{Err: err}
 			}
 			return &dataDir{id: messages.ServerID(conf.Ensemble.MyID), data: conf.Data.Dir, log: conf.Data.LogDir, conf: conf}, nil
 		})

@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/probes"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const long = `Restarts the members one at a time: unready members first and the leader last. The leader transfers leadership before it
@@ -54,7 +55,7 @@ func New() *cobra.Command {
 	cmd.Flags().DurationVar(&wait, "wait", 10*time.Minute, "how long to wait for each member to be back in sync")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if wait <= 0 {
-			return operate.UsageError{Err: fmt.Errorf("invalid --wait %v: must be greater than 0", wait)}
+			return cmdline.UsageError{Err: fmt.Errorf("invalid --wait %v: must be greater than 0", wait)}
 		}
 		ctx, stop := operate.Context(cmd)
 		defer stop()

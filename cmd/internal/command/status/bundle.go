@@ -11,10 +11,10 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
@@ -22,7 +22,7 @@ import (
 // writeBundle writes a support bundle and reports its progress on standard error.
 func (c *command) writeBundle(ctx context.Context) error {
 	if userfile.IsStdout(c.bundle) && screen.Width(c.cmd.OutOrStdout()) > 0 {
-		return operate.UsageError{Err: errors.New("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
+		return cmdline.UsageError{Err: errors.New("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
 			"| …")}
 	}
 	// A bundle records a moment that cannot be captured again, so a new one does not supersede it.

@@ -10,9 +10,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/status"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // find returns the member with the given id or host.
@@ -34,7 +34,7 @@ func find(r *status.Report, name string) (*status.Member, error) {
 			}
 		}
 	}
-	return nil, operate.UsageError{Err: fmt.Errorf("status: unknown member %q: the members are %s", name, strings.Join(all, ", "))}
+	return nil, cmdline.UsageError{Err: fmt.Errorf("status: unknown member %q: the members are %s", name, strings.Join(all, ", "))}
 }
 
 // showMember prints the details of the member given on the command line.

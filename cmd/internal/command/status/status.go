@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // The exit codes. exitDown is also used if no member responds, because the command then cannot confirm that the ensemble is serving.
@@ -84,11 +85,11 @@ func New() *cobra.Command {
 func (c *command) run() error {
 	switch {
 	case c.bundle != "" && (c.watch || c.JSON || c.member != ""):
-		return operate.UsageError{Err: errors.New("--bundle covers all members and cannot be combined with --watch, --json or a member argument")}
+		return cmdline.UsageError{Err: errors.New("--bundle covers all members and cannot be combined with --watch, --json or a member argument")}
 	case c.bundle != "" && c.actors:
-		return operate.UsageError{Err: errors.New("--bundle cannot be combined with --actors")}
+		return cmdline.UsageError{Err: errors.New("--bundle cannot be combined with --actors")}
 	case c.every <= 0:
-		return operate.UsageError{Err: errors.New("--every must be greater than 0, for example 2s")}
+		return cmdline.UsageError{Err: errors.New("--every must be greater than 0, for example 2s")}
 	}
 	c.target = operate.Target(c.cmd)
 	ctx, cancel := operate.Context(c.cmd)

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/feature/takeover"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 const long = `Shuts down a ZooKeeper ensemble and lets the Troupe servers that follow it (followZookeeper) take over, keeping all
@@ -79,7 +80,7 @@ func (c *command) run() error {
 	var zxid takeover.Zxid
 	if c.zxid != "" {
 		if err := zxid.UnmarshalText([]byte(c.zxid)); err != nil {
-			return operate.UsageError{Err: fmt.Errorf("--zxid %w", err)}
+			return cmdline.UsageError{Err: fmt.Errorf("--zxid %w", err)}
 		}
 	}
 	ctx, stop := operate.Context(c.cmd)

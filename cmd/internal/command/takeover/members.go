@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/dns"
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/srvr"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature/takeover"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // zkMember is a member of the ZooKeeper ensemble that is being shut down.
@@ -131,19 +131,19 @@ func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
 	reported := reportedMembers(r)
 	if flag == "" {
 		if len(reported) == 0 || slices.ContainsFunc(reported, func(k zkMember) bool { return k.Client == "" }) {
-			return nil, operate.UsageError{Err: errors.New("ZooKeeper does not report the client addresses of all its members: specify them with " +
+			return nil, cmdline.UsageError{Err: errors.New("ZooKeeper does not report the client addresses of all its members: specify them with " +
 				"--zookeeper HOST:PORT,HOST:PORT,…")}
 		}
 		return reported, nil
 	}
 	addresses, chroot, err := client.ParseServers(flag)
 	if err != nil || chroot != "" {
-		return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper %q: expected host:port[,host:port…], for example zk1:2181", flag)}
+		return nil, cmdline.UsageError{Err: fmt.Errorf("--zookeeper %q: expected host:port[,host:port…], for example zk1:2181", flag)}
 	}
 	var list []zkMember
 	for _, address := range addresses {
 		if slices.ContainsFunc(reported, func(t zkMember) bool { return t.Peer == address }) {
-			return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper %s: that is ZooKeeper's quorum port: specify its client port "+
+			return nil, cmdline.UsageError{Err: fmt.Errorf("--zookeeper %s: that is ZooKeeper's quorum port: specify its client port "+
 				"(clientPort)", address)}
 		}
 		k := zkMember{Client: address, Votes: true}
@@ -153,7 +153,7 @@ func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
 		list = append(list, k)
 	}
 	if len(list) < len(reported) {
-		return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper lists %s, but ZooKeeper reports %d: list all of them, because an omitted "+
+		return nil, cmdline.UsageError{Err: fmt.Errorf("--zookeeper lists %s, but ZooKeeper reports %d: list all of them, because an omitted "+
 			"member would keep running", text.Plural(len(list), "member"), len(reported))}
 	}
 	return list, nil

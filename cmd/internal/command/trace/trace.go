@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/msgpack"
 	"github.com/troupekeeper/troupe/server/feature/trace"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
@@ -69,11 +70,11 @@ func (o *options) run(c *cobra.Command) error {
 	filter, err := trace.ParseFilter(query)
 	switch {
 	case err != nil:
-		return operate.UsageError{Err: err}
+		return cmdline.UsageError{Err: err}
 	case o.duration < 0:
-		return operate.UsageError{Err: errors.New("--for must not be negative")}
+		return cmdline.UsageError{Err: errors.New("--for must not be negative")}
 	case o.from != "" && o.duration > 0:
-		return operate.UsageError{Err: errors.New("--for applies only to a live trace, not to --from")}
+		return cmdline.UsageError{Err: errors.New("--for applies only to a live trace, not to --from")}
 	}
 	ctx, cancel := operate.Context(c)
 	defer cancel()

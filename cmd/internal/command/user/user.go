@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 )
 
@@ -39,7 +40,7 @@ func New() *cobra.Command {
 	return c
 }
 
-func usage(err error) error { return operate.UsageError{Err: err} }
+func usage(err error) error { return cmdline.UsageError{Err: err} }
 
 func newList() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the users and their subtrees", Example: "  troupe user list --json", Args: cobra.NoArgs}

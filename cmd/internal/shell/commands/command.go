@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature/clients"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // Command is a shell command.
@@ -146,9 +146,9 @@ func (c *Command) Argument(index int) string {
 }
 
 // missingArguments returns the usage error for too few arguments. As in zkCli, its text is only the usage line.
-func (c *Command) missingArguments() error { return operate.UsageError{Err: errors.New(c.Line())} }
+func (c *Command) missingArguments() error { return cmdline.UsageError{Err: errors.New(c.Line())} }
 
 // Misuse returns a usage error for arguments that the command does not accept.
 func (a Arguments) Misuse(format string, args ...any) error {
-	return operate.UsageError{Err: fmt.Errorf("%s\nusage: %s", fmt.Sprintf(format, args...), a.cmd.Line())}
+	return cmdline.UsageError{Err: fmt.Errorf("%s\nusage: %s", fmt.Sprintf(format, args...), a.cmd.Line())}
 }
