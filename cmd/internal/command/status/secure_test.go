@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
@@ -23,7 +24,12 @@ func TestOnlyTroupesAnswerShowsThatServersRun(t *testing.T) {
 	for text, code := range map[string]int{
 		"this port accepts only HTTPS": http.StatusBadRequest, "Bad Gateway": http.StatusBadGateway, "no such page": http.StatusNotFound,
 	} {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, text, code) }))
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if code == http.StatusBadRequest {
+				errcode.HTTPSOnly.SetHeader(w)
+			}
+			http.Error(w, text, code)
+		}))
 		r := cmdtest.Run(t, New(), "--admin", s.URL)
 		s.Close()
 		if strings.Contains(r.Stderr, "Servers are running") != (code == http.StatusBadRequest) {

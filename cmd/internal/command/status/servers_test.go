@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/feature/status"
 )
 
@@ -45,6 +46,7 @@ func TestServerThatWaitsForBootstrap(t *testing.T) {
 	t.Parallel()
 	const text = "waiting for bootstrap: 1 of 3 servers have met"
 	waits := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		errcode.NotJoined.SetHeader(w)
 		http.Error(w, text, http.StatusServiceUnavailable)
 	}))
 	defer waits.Close()

@@ -23,7 +23,8 @@ func TestFindAdminMatchesServer(t *testing.T) {
 		}
 		switch r.URL.Path {
 		case "/commands/move_leader":
-			_, _ = fmt.Fprint(w, `{"error":"this server is not the leader; send the request to the leader, server 3"}`)
+			_, _ = fmt.Fprint(w, `{"error_code":"not_leader","error":"this server is not the leader; `+
+				`send the request to the leader, server 3"}`)
 			return
 		case "/move-leader":
 			_, _ = fmt.Fprint(w, `{"from":3,"to":2}`)
