@@ -178,12 +178,6 @@ func gauge(name, help string, value func(*metricSources) float64) metricRow {
 	return metricRow{desc: metricDesc(name, help), kind: prometheus.GaugeValue, value: value}
 }
 
-func counter(name, help string, of func(*engine.Metrics) *engine.Counter) metricRow {
-	return metricRow{desc: metricDesc(name, help), kind: prometheus.CounterValue, value: func(s *metricSources) float64 {
-		return float64(of(s.metrics).Load())
-	}}
-}
-
 func metricDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(prometheus.BuildFQName(metricsNamespace, "", name), help, labels, nil)
 }

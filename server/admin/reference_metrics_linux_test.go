@@ -154,8 +154,8 @@ func checkMetricsInSource(t *testing.T, page string) {
 	for _, name := range slices.Concat(
 		inSource(t, `feature\.Namespace,\s+Name: +"(\w+)"`, ".."),
 		inSource(t, `\.(?:Gauge|Histogram)\("(\w+)"`, "../stages"),
-		inSource(t, `(?:\{\s*|name: )"(\w+)", [^"]`,
-			"command/mntr.go", "command/mntr_keys.go", "command/mntr_member.go", "command/mntr_quota.go"),
+		inSource(t, `(?:\{\s*|name: )"(\w+)", [^"]`, "words/mntr.go", "words/mntr_member.go", "words/mntr_quota.go"),
+		inSource(t, `mntr:"(\w+)`, "../../actors/engine/metrics.go"),
 	) {
 		if !strings.Contains(page, name+"`") {
 			t.Errorf("the metric %s is missing from the reference: enable it in TestReference", name)

@@ -149,6 +149,7 @@ func DefaultPolicy() *Policy {
 			{"core-purity", "messages/errcode/code.go", "it uses package net/http only to set a header"},
 			{"clock", "persistence/tree/borrow.go", "the writer waits only for another goroutine, which a simulation does not have"},
 			{"clock", "persistence/tree/apply_steps_readers.go", "a reader waits only for another goroutine, which a simulation does not have"},
+			{"line-length", "actors/engine/metrics.go", "a struct tag cannot be wrapped"},
 			{"test-command", ".ci/selftest/cache.sh", "its commands run in a module of their own"},
 			{"wording", "cmd/tools/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
