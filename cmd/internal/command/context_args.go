@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/cmd/internal/command/cli"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
@@ -19,14 +20,6 @@ import (
 
 const contextFlag = "context"
 
-// contextName returns the NAME of an argument @NAME. The NAME of "@$UNSET" is empty, which checkEmpty rejects.
-func contextName(word string) (name string, ok bool) { return strings.CutPrefix(word, "@") }
-
-func namesContext(word string) bool {
-	_, ok := contextName(word)
-	return ok
-}
-
 // takesContext reports whether c connects to the ensemble that --context selects.
 func takesContext(c *cobra.Command) bool {
 	f := c.Flag(contextFlag)
@@ -35,7 +28,7 @@ func takesContext(c *cobra.Command) bool {
 
 // withContexts returns the command line with each @NAME in the form that its command parses.
 func withContexts(root *cobra.Command, args []string) ([]string, error) {
-	if !slices.ContainsFunc(args, namesContext) {
+	if !slices.ContainsFunc(args, cli.NamesContext) {
 		return args, nil
 	}
 	if strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
@@ -73,7 +66,7 @@ func findCommand(root *cobra.Command, args []string) (c *cobra.Command, rest []s
 	const mask = "--\x00=" // Find skips flags, and no argument of a process contains a null byte
 	masked := slices.Clone(args)
 	for i, word := range masked {
-		if namesContext(word) {
+		if cli.NamesContext(word) {
 			masked[i] = mask + word
 		}
 	}
@@ -86,7 +79,7 @@ func findCommand(root *cobra.Command, args []string) (c *cobra.Command, rest []s
 
 // contextArguments returns the indexes of the arguments of c that select a context.
 func contextArguments(c *cobra.Command, args []string) (found []int) {
-	if c.DisableFlagParsing { // doubleDashes knows which arguments of cli are values
+	if c.DisableFlagParsing { // cli.DoubleDashes knows which arguments of cli are values
 		return nil
 	}
 	var operands []int
@@ -99,13 +92,13 @@ func contextArguments(c *cobra.Command, args []string) (found []int) {
 		}
 	}
 	for _, i := range operands {
-		if namesContext(args[i]) {
+		if cli.NamesContext(args[i]) {
 			found = append(found, i)
 		}
 	}
 	// In "register PATH @DATA", the argument after the path is the node's value.
 	if c.Name() == "register" && len(operands)-len(found) == 1 {
-		path := slices.IndexFunc(operands, func(i int) bool { return !namesContext(args[i]) })
+		path := slices.IndexFunc(operands, func(i int) bool { return !cli.NamesContext(args[i]) })
 		if path < len(found) {
 			found = slices.Delete(found, path, path+1)
 		}
@@ -134,7 +127,7 @@ func checkFlagValues(c *cobra.Command, args []string) error {
 		return nil
 	}
 	if c.DisableFlagParsing {
-		args = doubleDashes(c.Flags(), args)
+		args = cli.DoubleDashes(c.Flags(), args)
 	}
 	if end := slices.Index(args, "--"); end >= 0 {
 		args = args[:end]
@@ -145,7 +138,7 @@ func checkFlagValues(c *cobra.Command, args []string) error {
 	}
 	for i := 1; i < len(args); i++ {
 		flag := args[i-1]
-		name, ok := contextName(args[i])
+		name, ok := cli.ContextName(args[i])
 		if ok && strings.HasPrefix(flag, "-") && takesFile(c, args[:i-1], flag) && slices.Contains(knownContexts(), name) {
 			return fmt.Errorf("%s needs a value, but is followed by the context %s; if that is the value, write %[1]s=%[2]s", flag, args[i])
 		}
@@ -176,7 +169,7 @@ func isOnlyFile(word string) bool {
 }
 
 func knownContexts() []string {
-	return contextNames(connect.Add(pflag.NewFlagSet("", pflag.ContinueOnError), nil))()
+	return cli.ContextNames(connect.Add(pflag.NewFlagSet("", pflag.ContinueOnError), nil))()
 }
 
 // oneContext is the value of --context on a command line with an @NAME. It rejects a second, different context.

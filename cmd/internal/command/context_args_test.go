@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/cmd/internal/command/cli"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
@@ -33,7 +34,7 @@ func parsed(t *testing.T, line ...string) (context, arguments string, err error)
 		c.Args, c.PreRunE, c.PreRun, c.Run = cobra.ArbitraryArgs, nil, nil, nil
 		c.RunE = func(c *cobra.Command, args []string) error {
 			if c.DisableFlagParsing {
-				if err := c.Flags().Parse(doubleDashes(c.Flags(), args)); err != nil {
+				if err := c.Flags().Parse(cli.DoubleDashes(c.Flags(), args)); err != nil {
 					return cmdline.UsageError{Err: err}
 				}
 				args = c.Flags().Args()

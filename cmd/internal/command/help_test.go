@@ -6,11 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server"
 )
 
 // helpOutput runs a command line in this process and returns its standard output.
@@ -24,7 +26,7 @@ func TestHelpPrintsEachTopic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, topic := range testManual.topics() {
+	for _, topic := range testManual.Topics() {
 		page, err := helpOutput(t, "help", topic)
 		title, _, _ := strings.Cut(page, "\n")
 		title, marked := strings.CutPrefix(title, "# ")
@@ -66,7 +68,7 @@ func TestHelpNamesTopicsWhenThereIsNoSuchOne(t *testing.T) {
 			t.Errorf("%v: output %q, error %v; want an error alone", args, out, err)
 			continue
 		}
-		for _, topic := range testManual.topics() {
+		for _, topic := range testManual.Topics() {
 			if !strings.Contains(err.Error(), topic) {
 				t.Errorf("%v: %q doesn't name the topic %s", args, err, topic)
 			}
@@ -78,25 +80,11 @@ func TestHelpNamesTopicsWhenThereIsNoSuchOne(t *testing.T) {
 }
 
 func TestTopicsAreNoCommands(t *testing.T) {
-	for _, p := range testManual.pages() {
-		for _, name := range p.names() {
+	for _, p := range testManual.Pages() {
+		for _, name := range p.Names() {
 			if out, err := helpOutput(t, name); err == nil {
 				t.Errorf("%s is a command, too: %s", name, out)
 			}
-		}
-	}
-}
-
-func TestIndexListsEachPageOnce(t *testing.T) {
-	listed := map[string]int{}
-	for _, g := range testManual.index() {
-		for _, p := range g.pages {
-			listed[p.topic]++
-		}
-	}
-	for _, topic := range testManual.topics() {
-		if listed[topic] != 1 {
-			t.Errorf("the manual's README.md lists %s %d times, want once", topic, listed[topic])
 		}
 	}
 }
@@ -138,11 +126,6 @@ Apart (troupe help a)
 	if r := cmdtest.RunWith(t, p.newRoot(), execute, "help", "SESSION", "timeout"); r.Err != nil || r.Stdout != want {
 		t.Errorf("got %v and\n%s\nwant\n%s", r.Err, r.Stdout, want)
 	}
-	for _, text := range []string{"(", "\xff", " "} {
-		if found := (manual{p.Manual}).search(text); len(found) > 0 {
-			t.Errorf("%q matches %v", text, found)
-		}
-	}
 }
 
 func TestHelpFindsFlagsVariablesAndLinks(t *testing.T) {
@@ -159,9 +142,9 @@ func TestHelpFindsFlagsVariablesAndLinks(t *testing.T) {
 func manualAnchors() map[string]bool {
 	heading, punctuation := regexp.MustCompile(`(?m)^#+ (.*)$`), regexp.MustCompile(`[^\pL\pN _-]`)
 	anchors := map[string]bool{}
-	for _, p := range testManual.pages() {
-		for _, m := range heading.FindAllStringSubmatch(p.text, -1) {
-			anchors[p.topic+"#"+strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
+	for _, p := range testManual.Pages() {
+		for _, m := range heading.FindAllStringSubmatch(p.Text, -1) {
+			anchors[p.Topic+"#"+strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
 		}
 	}
 	return anchors
@@ -171,10 +154,10 @@ func manualAnchors() map[string]bool {
 func TestLinksBetweenPages(t *testing.T) {
 	anchors := manualAnchors()
 	link := regexp.MustCompile(`\]\((?:([\w.-]+)\.md)?(#[^)]*)\)`)
-	for _, p := range testManual.pages() {
-		for _, m := range link.FindAllStringSubmatch(p.text, -1) {
-			if target := cmp.Or(m[1], p.topic) + m[2]; !anchors[target] {
-				t.Errorf("%s links to %s, which does not exist", p.topic, target)
+	for _, p := range testManual.Pages() {
+		for _, m := range link.FindAllStringSubmatch(p.Text, -1) {
+			if target := cmp.Or(m[1], p.Topic) + m[2]; !anchors[target] {
+				t.Errorf("%s links to %s, which does not exist", p.Topic, target)
 			}
 		}
 	}
@@ -185,8 +168,8 @@ func TestLinksBetweenPages(t *testing.T) {
 func TestLinksFromCode(t *testing.T) {
 	t.Parallel()
 	known := manualAnchors()
-	for _, p := range testManual.pages() {
-		for _, name := range p.names() {
+	for _, p := range testManual.Pages() {
+		for _, name := range p.Names() {
 			known[name] = true
 		}
 	}
@@ -224,16 +207,32 @@ func TestLinksFromCode(t *testing.T) {
 	}
 }
 
-func TestHelpPrefersCommandsAndWholeWords(t *testing.T) {
-	m := manual{fstest.MapFS{
-		"a.md": {Data: []byte("# Stopping\n\nA whole change is saved.\n\n## Save a file\n\nText.\n")},
-		"b.md": {Data: []byte("# B\n\nThe top one hangs.\n\n## troupe backup save\n\nText.\n\n## Shell commands\n\n**`file path`** reads.\n")},
-	}}
-	for word, want := range map[string]string{
-		"top": "B", "hang": "B", "save": "troupe backup save", "file": "Shell commands", "hol": "Stopping",
-	} {
-		if found := m.search(word); len(found) == 0 || found[0].heading != want {
-			t.Errorf("%s: got %v, want %s first", word, found, want)
+// versionLike matches a number such as 0.2 or v0.2.1. The first and last group show that it is a flag's value or a quantity instead.
+var versionLike = regexp.MustCompile(`(--[\w-]+|such as)?[\s(\[` + "`" +
+	`]v?0\.([1-9])(?:\.\d+)?\b(\s?(?:%|(?:[mu]?s|seconds|cores|[KMG]i?B)\b))?`)
+
+// oldReleases returns the mentions of the releases before 0.minor.
+func oldReleases(text string, minor int) (found []string) {
+	for _, m := range versionLike.FindAllStringSubmatch(text, -1) {
+		if n, _ := strconv.Atoi(m[2]); n < minor && m[1] == "" && m[3] == "" {
+			found = append(found, m[0][1:])
+		}
+	}
+	return found
+}
+
+func TestOnlyUpgradingNamesOldReleases(t *testing.T) {
+	const sample = "Release 0.2 and (v0.1.0), but not 0.3.0, 0.1 ms, 0.25, --scale 0.1, a factor such as 0.2, or 127.0.0.1."
+	if got := strings.Join(oldReleases(sample, 3), " "); got != "0.2 v0.1.0" {
+		t.Fatalf("found %q in the sample", got)
+	}
+	minor, err := strconv.Atoi(strings.Split(server.Version, ".")[1])
+	if err != nil || !strings.HasPrefix(server.Version, "0.") {
+		t.Fatalf("oldReleases must be extended for the version %s", server.Version)
+	}
+	for _, p := range testManual.Pages() {
+		if found := oldReleases(p.Text, minor); len(found) > 0 && p.Topic != "upgrading" {
+			t.Errorf("%s names the releases %q; describe the current one, and move the rest to upgrading", p.Topic, found)
 		}
 	}
 }

@@ -9,11 +9,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/bench/cli"
+	bench "github.com/troupekeeper/troupe/bench/cli"
 	"github.com/troupekeeper/troupe/cmd/internal/command/backup"
+	"github.com/troupekeeper/troupe/cmd/internal/command/cli"
 	"github.com/troupekeeper/troupe/cmd/internal/command/codec"
 	"github.com/troupekeeper/troupe/cmd/internal/command/consumer"
 	"github.com/troupekeeper/troupe/cmd/internal/command/contexts"
+	"github.com/troupekeeper/troupe/cmd/internal/command/dump"
 	"github.com/troupekeeper/troupe/cmd/internal/command/ensemble"
 	"github.com/troupekeeper/troupe/cmd/internal/command/history"
 	"github.com/troupekeeper/troupe/cmd/internal/command/leave"
@@ -30,6 +32,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/command/takeover"
 	"github.com/troupekeeper/troupe/cmd/internal/command/trace"
 	"github.com/troupekeeper/troupe/cmd/internal/command/user"
+	"github.com/troupekeeper/troupe/cmd/internal/help"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/notation/numflag"
 	"github.com/troupekeeper/troupe/messages/text"
@@ -71,6 +74,66 @@ func (p Program) withDefaultCommand(args []string) []string {
 	return args
 }
 
+// group is a heading of `troupe help` with its commands.
+type group struct {
+	title    string
+	commands []*cobra.Command
+}
+
+// commands returns all commands except help and completion.
+func (p Program) commands() []group {
+	return []group{
+		{"Start", []*cobra.Command{
+			p.newServeCommand(),
+			ensemble.New(p.Stages...),
+			cli.New(cliVersion()),
+			contexts.New(),
+		}},
+		{"Operate", []*cobra.Command{
+			provision.NewInit(p.Alerts),
+			provision.NewCert(),
+			user.New(),
+			status.New(),
+			cli.NewWho(cliVersion()),
+			cli.NewTop(cliVersion()),
+			trace.New(),
+			roll.New(),
+			leave.New(),
+			leave.NewRollback(),
+			limit.New(),
+			loglevel.New(),
+			rebalance.New(),
+			bench.New(),
+		}},
+		{"Operate (backup and recovery)", []*cobra.Command{
+			backup.New(),
+			history.New(),
+			history.NewUndelete(),
+			recovery.New(),
+			dump.NewLog(),
+			dump.NewSnapshot(),
+		}},
+		{"Operate (migration)", []*cobra.Command{
+			migrate.NewImport(),
+			migrate.NewExport(),
+			migrate.NewCompare(),
+			takeover.New(),
+		}},
+		{"Program", []*cobra.Command{
+			lock.NewLock(),
+			lock.NewRegister(),
+		}},
+		{"Extend", []*cobra.Command{
+			newstage.New(),
+			consumer.New(),
+			codec.New(),
+		}},
+		{"Reference", []*cobra.Command{
+			p.newVersionCommand(),
+		}},
+	}
+}
+
 const rootLong = `Troupe is a ZooKeeper-compatible coordination service built from actors. This program is its server, its
 client and its tools.`
 
@@ -86,24 +149,14 @@ func (p Program) newRoot() *cobra.Command {
 		SilenceUsage:  true,
 	}
 	root.SetVersionTemplate(versionLine + "\n")
-	group := func(title string, commands ...*cobra.Command) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-		for _, c := range commands {
-			c.GroupID = title
+	for _, g := range p.commands() {
+		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title + ":"})
+		for _, c := range g.commands {
+			c.GroupID = g.title
+			root.AddCommand(c)
 		}
-		root.AddCommand(commands...)
 	}
-	group("Start", p.newServeCommand(), ensemble.New(p.Stages...), newCLICommand(), contexts.New())
-	group("Operate", provision.NewInit(p.Alerts), provision.NewCert(), user.New(), status.New(), newWhoCommand(), newTopCommand(),
-		trace.New(), roll.New(), leave.New(), limit.New(), loglevel.New(), rebalance.New(), cli.New())
-	group("Operate (backup and recovery)", backup.New(), history.New(), history.NewUndelete(), recovery.New(), newLogCommand(),
-		newSnapshotCommand())
-	group("Operate (migration)", migrate.NewImport(), migrate.NewExport(), migrate.NewCompare(), takeover.New())
-	group("Program", lock.NewLock(addTarget), lock.NewRegister(addTarget))
-	group("Extend", newstage.New(), consumer.New(), codec.New())
-	group("Reference", p.newVersionCommand())
-	root.AddCommand(leave.NewRollback())
-	addHelp(root, manual{p.Manual})
+	addHelp(root, help.Manual{Files: p.Manual})
 	root.SetHelpCommandGroupID("Reference")
 	root.SetCompletionCommandGroupID("Reference")
 	useNotation(root)
@@ -133,11 +186,11 @@ func execute(root *cobra.Command, args []string) error {
 	if err := unknownCommand(root, args); err != nil {
 		return err
 	}
-	if completeOptions(root, args) {
+	if cli.CompleteOptions(root, args) {
 		return nil
 	}
 	if c, rest, _ := root.Find(args); c != root && !c.DisableFlagParsing {
-		if err := checkEmpty(c, rest); err != nil {
+		if err := cli.CheckEmpty(c, rest); err != nil {
 			return err
 		}
 	}

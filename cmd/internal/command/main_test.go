@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/cmd/internal/help"
 )
 
 // The CI step "long" sets this flag.
@@ -22,5 +23,5 @@ func TestMain(m *testing.M) {
 // plain is the program without custom stages.
 var (
 	plain      = Program{Manual: os.DirFS("../../troupe/manual"), Alerts: "groups: []\n"}
-	testManual = manual{plain.Manual}
+	testManual = help.Manual{Files: plain.Manual}
 )

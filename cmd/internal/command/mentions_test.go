@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/cmd/internal/command/cli"
 )
 
 var (
@@ -53,7 +55,7 @@ func checkMention(c *cobra.Command, words []string) error {
 		if plainWord.MatchString(verb) && !isShellCommand(verb) && !slices.Contains(slices.Concat(shellWords, proseWords), verb) {
 			return fmt.Errorf("the shell has no command %q", verb)
 		}
-		options = commandOptions(words[max(0, slices.IndexFunc(words, isShellCommand))])
+		options = cli.CommandOptions(words[max(0, slices.IndexFunc(words, isShellCommand))])
 	}
 	for _, word := range words {
 		m := flagName.FindStringSubmatch(word)

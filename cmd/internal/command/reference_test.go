@@ -16,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/cmd/internal/help"
 )
 
 var updateReference = flag.Bool("update", false, "regenerate the manual's command reference")
@@ -52,7 +53,7 @@ func TestReference(t *testing.T) {
 		t.Setenv(name, t.TempDir())
 	}
 	const file = "../../troupe/manual/commands.md"
-	want := referenceHead + reference(executed(t, "version")).Markdown()
+	want := referenceHead + help.NewReference(executed(t, "version")).Markdown()
 	if *updateReference {
 		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 			t.Fatal(err)

@@ -76,7 +76,7 @@ func reachable(address string) string {
 // If standard error carries the log and is not a terminal, the lines have the log's format.
 func recoveryProgress(c config.Logging) func(persistence.Progress) {
 	var w io.Writer = process.Stderr()
-	if logger, err := server.NewLogger(w, c, false, time.Now); err == nil && c.File == "" && !isTerminal(os.Stderr) {
+	if logger, err := server.NewLogger(w, c, false, time.Now); err == nil && c.File == "" && !screen.IsTerminal(os.Stderr) {
 		w = server.Component(logger, "recovery").With().Str(zerolog.LevelFieldName, zerolog.LevelInfoValue).Logger()
 	}
 	line := screen.ProgressFor(w, time.Second)

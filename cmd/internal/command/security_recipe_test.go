@@ -44,8 +44,8 @@ var recipePorts = regexp.MustCompile(`\b(218[1-3]|[23]88[89]|[23]890|808[1-3])\b
 // followRecipe runs the page's commands, and returns while the servers are running.
 func followRecipe(t *testing.T) *recipe {
 	t.Helper()
-	page, _ := testManual.findPage("security")
-	_, section, _ := strings.Cut(page.text, "\n## Set up a secure ensemble\n")
+	page, _ := testManual.FindPage("security")
+	_, section, _ := strings.Cut(page.Text, "\n## Set up a secure ensemble\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	r, free := &recipe{dir: t.TempDir(), program: commandProgram(t), ports: map[string]string{}}, freeport.ForTest(t, 12)
 	section = recipePorts.ReplaceAllStringFunc(section, func(port string) string {

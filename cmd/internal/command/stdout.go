@@ -14,7 +14,8 @@ import (
 // executeWithOutput runs a command line with standard output and standard error behind the output layer, screen.Writer. A command that
 // succeeds but cannot write its output fails. A closed pipe is not a failure, because readers such as head(1) stop early.
 func executeWithOutput(root *cobra.Command, args []string) error {
-	stdout, stderr := screen.NewWriter(os.Stdout, isTerminal(os.Stdout)), screen.NewWriter(os.Stderr, isTerminal(os.Stderr))
+	stdout := screen.NewWriter(os.Stdout, screen.IsTerminal(os.Stdout))
+	stderr := screen.NewWriter(os.Stderr, screen.IsTerminal(os.Stderr))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := execute(root, args)
@@ -24,5 +25,3 @@ func executeWithOutput(root *cobra.Command, args []string) error {
 	}
 	return err
 }
-
-func isTerminal(f *os.File) bool { return screen.Width(f) > 0 }

@@ -7,17 +7,15 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
-	"github.com/troupekeeper/troupe/server/process"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // checkUsage makes all commands below root handle invalid arguments and flags alike: they return a usage error with a suggestion.
 func checkUsage(root *cobra.Command) {
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return cmdline.UsageError{Err: nearestFlag(c, err)} })
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return cmdline.UsageError{Err: operate.NearestFlag(c, err)} })
 	for _, c := range root.Commands() {
 		checkArgs(c)
 	}
@@ -40,19 +38,6 @@ func checkArgs(c *cobra.Command) {
 	for _, below := range c.Commands() {
 		checkArgs(below)
 	}
-}
-
-// checkEmpty returns a usage error if the arguments of c contain an empty value, other than a node's.
-func checkEmpty(c *cobra.Command, args []string) error {
-	c.InitDefaultHelpFlag() // also adds the flags of the parents
-	checked := len(args)
-	if c.DisableFlagParsing || c.Name() == "register" { // the shell checks what follows its verb, and a node's value follows register's path
-		checked = 1
-	}
-	if err := process.CheckEmpty(c.Flags(), args, checked); err != nil {
-		return cmdline.UsageError{Err: err}
-	}
-	return nil
 }
 
 func given(args []string) string {
@@ -87,7 +72,7 @@ func unknownCommand(root *cobra.Command, args []string) error {
 		meant = "troupe " + usualNames[word]
 	}
 	return cmdline.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
-		didYouMean("", meant), c.CommandPath())}
+		operate.DidYouMean("", meant), c.CommandPath())}
 }
 
 // usualNames maps the commands of zkServer.sh and other programs to Troupe's.
@@ -99,25 +84,6 @@ func isShellCommand(word string) bool {
 	return slices.ContainsFunc(commands.All(), func(c *commands.Command) bool { return strings.EqualFold(c.Name, word) })
 }
 
-// nearestFlag adds a suggestion to an unknown-flag error. It also handles a long flag written with a single dash.
-func nearestFlag(c *cobra.Command, err error) error {
-	var unknown *pflag.NotExistError
-	if !errors.As(err, &unknown) {
-		return err
-	}
-	name := unknown.GetSpecifiedName()
-	if letters := unknown.GetSpecifiedShortnames(); letters != "" {
-		name = strings.TrimLeft(letters, "-")
-	}
-	var names []string
-	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden {
-			names = append(names, f.Name)
-		}
-	})
-	return fmt.Errorf("%w%s; see %s --help", err, didYouMean("--", operate.Nearest(name, names)), c.CommandPath())
-}
-
 // nearest returns the command name in list that is most similar to word, or "" if none is similar.
 func nearest(list []*cobra.Command, word string) string {
 	var names []string
@@ -127,11 +93,4 @@ func nearest(list []*cobra.Command, word string) string {
 		}
 	}
 	return operate.Nearest(word, names)
-}
-
-func didYouMean(dashes, name string) string {
-	if name == "" {
-		return ""
-	}
-	return "; did you mean " + dashes + name + "?"
 }

@@ -50,3 +50,11 @@ func (p Program) versionText(module string, builtIn bool) string {
 	}
 	return text + process.DescribeStages(p.Stages, builtIn)
 }
+
+// cliVersion is the program's version with the commit it was built from, where that is known.
+func cliVersion() string {
+	if commit := server.Commit(); commit != "" {
+		return server.Version + "-" + commit
+	}
+	return server.Version
+}

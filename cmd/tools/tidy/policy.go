@@ -207,7 +207,8 @@ func defaultBans() []Ban {
 		{
 			Name: "unlimited-read", Package: "os", Names: []string{"ReadFile"}, Except: testKits,
 			Where: []string{
-				"actors", "bench/cli", "cmd/internal/command/*.go", "cmd/internal/command/backup", "cmd/internal/command/migrate",
+				"actors", "bench/cli", "cmd/internal/command/*.go", "cmd/internal/command/backup", "cmd/internal/command/cli",
+				"cmd/internal/command/dump", "cmd/internal/command/migrate", "cmd/internal/help",
 				"cmd/internal/command/provision", "cmd/internal/command/takeover", "cmd/internal/command/user", "cmd/internal/shell/commands",
 				"persistence/bucket", "server/config", "server/stages", "server/tool/adminport", "server/tool/connect",
 			},

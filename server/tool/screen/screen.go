@@ -2,6 +2,7 @@ package screen
 
 import (
 	"io"
+	"os"
 
 	"github.com/mattn/go-isatty"
 	"golang.org/x/term"
@@ -9,6 +10,9 @@ import (
 
 // The size assumed for a terminal that does not report one.
 const defaultWidth, defaultHeight = 80, 24
+
+// IsTerminal reports whether f is a terminal.
+func IsTerminal(f *os.File) bool { return Width(f) > 0 }
 
 // Width returns the current number of columns of the terminal, or 0 if out is not a terminal.
 func Width(out io.Writer) int {

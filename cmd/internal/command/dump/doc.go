@@ -10,6 +10,7 @@
 //
 // The map:
 //
+//	logcommand.go flags.go input.go the commands, their flags, and input from a pipe
 //	place.go                        from a path to a folder of segments or snapshots
 //	logscan.go filter.go            reading a log past a damaged header; which transactions to show
 //	log.go logtext.go logjson.go    the dump of a log

@@ -69,8 +69,8 @@ type lockFlags struct {
 	id                   string
 }
 
-// NewLock creates the lock command. The addTarget function adds the connection flags to it.
-func NewLock(addTarget func(*cobra.Command) *Target) *cobra.Command {
+// NewLock creates the lock command.
+func NewLock() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:                   "lock [@context] [flags] PATH -- COMMAND [ARGUMENT…]",
 		Short:                 "Run a command while holding a lock",

@@ -41,8 +41,8 @@ const orphanGrace = 10 * time.Second
 // its process group.
 const duplicateWindow = 250 * time.Millisecond
 
-// NewRegister creates the register command. The addTarget function adds the connection flags to it.
-func NewRegister(addTarget func(*cobra.Command) *Target) *cobra.Command {
+// NewRegister creates the register command.
+func NewRegister() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:                   "register [@context] [flags] PATH DATA -- COMMAND [ARGUMENT…]",
 		Short:                 "Keep an ephemeral node for as long as a command runs",

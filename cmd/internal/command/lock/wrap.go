@@ -12,7 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/command/cli"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/cmd/internal/shell"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
@@ -36,8 +38,8 @@ const (
 	minDialDelay, maxDialDelay = 50 * time.Millisecond, time.Second
 )
 
-// Target holds the connection flags, which are those of `troupe cli`.
-type Target struct {
+// target holds the connection flags, which are those of `troupe cli`.
+type target struct {
 	Servers string
 	Timeout time.Duration // of the session; 0 means the client's default
 	Wait    bool          // retry the first connection without a limit
@@ -48,7 +50,7 @@ type Target struct {
 // invocation is one run of lock or register.
 type invocation struct {
 	cmd      *cobra.Command
-	target   *Target
+	target   *target
 	operands []string // the arguments before --
 	job      Job
 	options  client.Options
@@ -60,9 +62,9 @@ type invocation struct {
 func (v *invocation) path() string { return v.operands[0] }
 
 // runE returns the function that runs a command with the given operands. It checks everything that needs no server before it calls run.
-func runE(target *Target, operands string, run func(*invocation) error) func(*cobra.Command, []string) error {
+func runE(t *target, operands string, run func(*invocation) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		v := &invocation{cmd: cmd, target: target}
+		v := &invocation{cmd: cmd, target: t}
 		if err := v.parse(operands, args); err != nil {
 			return cmdline.UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
 		}
@@ -264,4 +266,21 @@ func (v *invocation) notice(format string, args ...any) {
 // noticeLater prints a notice after noticeDelay, unless the returned function is called first.
 func (v *invocation) noticeLater(format string, args ...any) (cancel func() bool) {
 	return time.AfterFunc(noticeDelay, func() { v.notice(format, args...) }).Stop
+}
+
+// addTarget gives lock or register the connection flags and the completion of cli.
+func addTarget(cmd *cobra.Command) *target {
+	t := &target{}
+	flags := cmd.Flags()
+	cli.AddSessionFlags(flags, &t.Servers, &t.Timeout, &t.Wait)
+	flags.BoolVarP(&t.Verbose, "verbose", "v", false, "print progress and session state changes")
+	t.Access = connect.Add(flags, nil)
+	t.Access.Complete(cmd)
+	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, word string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveDefault // the path is complete, and the command and its arguments may be files
+		}
+		return cli.Complete(cmd, shell.Options{}, t.Access, append(args, "stat"), word) // the shell's stat takes any path
+	}
+	return t
 }

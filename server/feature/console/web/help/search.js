@@ -12,7 +12,7 @@ import { slug } from "./markdown.js";
  * @typedef {{page: Page, section: Section, around: string}} Found
  */
 
-/** Lists further topics that lead to a section, as in cmd/internal/command/manual.go. */
+/** Lists further topics that lead to a section, as in cmd/internal/help/manual.go. */
 const aliasComment = /^<!-- aliases: (.*) -->$/m;
 
 /** @param {{name: string, text: string}} page @returns {Page} */

@@ -1,12 +1,10 @@
-package command
+package help
 
 import (
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/troupekeeper/troupe/cmd/internal/help"
 )
 
 // An excerpt has at most excerptWords words, of which leadingWords precede the match.
@@ -77,17 +75,17 @@ func (q query) rate(text string) int {
 }
 
 // search returns the sections whose heading, or one of whose passages, contains all words of the text. The best matches come first.
-func (m manual) search(text string) (found []match) {
+func (m Manual) search(text string) (found []match) {
 	words := strings.Fields(strings.ToValidUTF8(text, "\uFFFD"))
 	if len(words) == 0 {
 		return nil
 	}
 	q := newQuery(words)
-	for _, p := range m.pages() {
-		if p.topic == indexTopic {
+	for _, p := range m.Pages() {
+		if p.Topic == indexTopic {
 			continue
 		}
-		for i, s := range help.Sections([]byte(p.text)) {
+		for i, s := range Sections([]byte(p.Text)) {
 			weight := inHeading
 			if i == 0 {
 				weight = inTitle
@@ -106,7 +104,7 @@ func (m manual) search(text string) (found []match) {
 				score += 2 * asCommand
 			}
 			if score += weight * q.rate(s.Heading); score > 0 {
-				found = append(found, match{p.topic, s.Heading, q.excerpt(passage), score})
+				found = append(found, match{p.Topic, s.Heading, q.excerpt(passage), score})
 			}
 		}
 	}
@@ -115,7 +113,7 @@ func (m manual) search(text string) (found []match) {
 }
 
 // bestPassage returns the passage that matches best, or else the first one, and the score of the section's text.
-func (q query) bestPassage(s help.Section) (best string, score int) {
+func (q query) bestPassage(s Section) (best string, score int) {
 	matching := 0
 	for i, passage := range s.Passages {
 		rating, weight := q.rate(passage), inText
@@ -153,10 +151,10 @@ func (q query) excerpt(passage string) string {
 }
 
 // formatMatches lists the matches for a terminal.
-func formatMatches(found []match, o help.Options) string {
+func formatMatches(found []match, o Options) string {
 	var entries []string
 	for _, m := range found {
-		entries = append(entries, help.Entry(fmt.Sprintf("%s (troupe help %s)", m.heading, m.topic), m.excerpt, o))
+		entries = append(entries, Entry(fmt.Sprintf("%s (troupe help %s)", m.heading, m.topic), m.excerpt, o))
 	}
 	return strings.Join(entries, "\n")
 }

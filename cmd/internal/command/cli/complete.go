@@ -1,4 +1,4 @@
-package command
+package cli
 
 import (
 	"context"
@@ -19,13 +19,13 @@ import (
 // completions into the command line unquoted.
 var harmlessWord = regexp.MustCompile(`^[\p{L}\p{M}\p{N}_./:@%+=,-]+$`)
 
-// completeCLI completes the arguments of cli, which cobra does not parse: a flag value, a command or a command's arguments. Paths are
+// Complete completes the arguments of cli, which cobra does not parse: a flag value, a command or a command's arguments. Paths are
 // fetched from the server that the command line selects. It never prompts for a password and never prints errors.
-func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, args []string, word string) (
+func Complete(cmd *cobra.Command, o shell.Options, access *connect.Flags, args []string, word string) (
 	list []string, directive cobra.ShellCompDirective,
 ) {
 	flags := cmd.Flags()
-	if err := flags.Parse(doubleDashes(flags, args)); err != nil {
+	if err := flags.Parse(DoubleDashes(flags, args)); err != nil {
 		last := flags.Lookup(strings.TrimLeft(args[len(args)-1], "-"))
 		if last != nil && last.Name == "context" {
 			return access.CompleteProfile(cmd, args, word)
@@ -52,7 +52,8 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 	}
 	o.Servers, _ = flags.GetString("server")
 	o.Auth, o.TLS, o.SASL, o.Out, o.Err = to.Auth, to.TLS, to.SASL, io.Discard, io.Discard
-	o.Other, o.Contexts = otherContext(access), contextNames(access)
+	o.Other = otherContext(access)
+	o.Contexts = ContextNames(access)
 	ctx := cmd.Context()
 	if ctx == nil {
 		ctx = context.Background()
@@ -90,9 +91,9 @@ func appendLongFlags(found []shell.Proposal, flags *pflag.FlagSet, word string) 
 	return found
 }
 
-// completeOptions completes the options of a command within `troupe cli`. Cobra would offer the flags of `troupe cli` itself instead.
+// CompleteOptions completes the options of a command within `troupe cli`. Cobra would offer the flags of `troupe cli` itself instead.
 // args holds the process's arguments. The result reports whether they were such a completion request.
-func completeOptions(root *cobra.Command, args []string) (done bool) {
+func CompleteOptions(root *cobra.Command, args []string) (done bool) {
 	if len(args) < 4 || !strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) || args[1] != "cli" ||
 		!strings.HasPrefix(args[len(args)-1], "-") {
 		return false
@@ -103,7 +104,7 @@ func completeOptions(root *cobra.Command, args []string) (done bool) {
 	}
 	before := args[2 : len(args)-1]
 	flags := cli.Flags()
-	if err := flags.Parse(doubleDashes(flags, before)); err != nil || flags.NArg() == 0 {
+	if err := flags.Parse(DoubleDashes(flags, before)); err != nil || flags.NArg() == 0 {
 		return false
 	}
 	list, directive := cli.ValidArgsFunction(cli, before, args[len(args)-1])

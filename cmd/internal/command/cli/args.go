@@ -1,21 +1,24 @@
-package command
+package cli
 
 import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
+	"github.com/troupekeeper/troupe/server/process"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
-// doubleDashes rewrites the arguments of cli for pflag. It adds the second dash to zkCli's long flags, turns @NAME into --context, and
+// DoubleDashes rewrites the arguments of cli for pflag. It adds the second dash to zkCli's long flags, turns @NAME into --context, and
 // moves long flags that follow the verb in front of it. The verb is the first argument that is none of these.
-func doubleDashes(flags *pflag.FlagSet, args []string) []string {
+func DoubleDashes(flags *pflag.FlagSet, args []string) []string {
 	out := make([]string, 0, len(args))
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
-		if name, is := contextName(arg); is {
+		if name, is := ContextName(arg); is {
 			out = append(out, "--context="+name)
 			continue
 		}
@@ -44,7 +47,7 @@ func doubleDashes(flags *pflag.FlagSet, args []string) []string {
 // flagsFirst returns the long flags of cli and the context among the words of a command, followed by the remaining words. The command
 // keeps its own options and their values, all single letters (-s is not --server there), @FILE and everything after --.
 func flagsFirst(flags *pflag.FlagSet, words []string) []string {
-	own := commandOptions(words[0])
+	own := CommandOptions(words[0])
 	var moved []string
 	kept := []string{words[0]}
 	for i := 1; i < len(words); i++ {
@@ -57,7 +60,7 @@ func flagsFirst(flags *pflag.FlagSet, words []string) []string {
 		takesValue, isOwn := own[name]
 		flag := flags.Lookup(name)
 		switch {
-		case namesContext(word) && !isValue(kept):
+		case NamesContext(word) && !isValue(kept):
 			moved = append(moved, "--context="+word[1:])
 		case long == word, !isOwn && flag == nil:
 			kept = append(kept, word)
@@ -89,8 +92,8 @@ func isValue(words []string) bool {
 	return next == commands.DataArgument || next == "auth" || strings.HasPrefix(next, "@")
 }
 
-// commandOptions maps the names of a shell command's options to whether they take a value.
-func commandOptions(verb string) map[string]bool {
+// CommandOptions maps the names of a shell command's options to whether they take a value.
+func CommandOptions(verb string) map[string]bool {
 	options := map[string]bool{"o": true, "output": true, "json": false, "help": false}
 	for _, c := range commands.All() {
 		if c.Name != verb {
@@ -101,4 +104,26 @@ func commandOptions(verb string) map[string]bool {
 		}
 	}
 	return options
+}
+
+// ContextName returns the NAME of an argument @NAME. The NAME of "@$UNSET" is empty, which CheckEmpty rejects.
+func ContextName(word string) (name string, ok bool) { return strings.CutPrefix(word, "@") }
+
+// NamesContext reports whether an argument has the form @NAME.
+func NamesContext(word string) bool {
+	_, ok := ContextName(word)
+	return ok
+}
+
+// CheckEmpty returns a usage error if the arguments of c contain an empty value, other than a node's.
+func CheckEmpty(c *cobra.Command, args []string) error {
+	c.InitDefaultHelpFlag() // also adds the flags of the parents
+	checked := len(args)
+	if c.DisableFlagParsing || c.Name() == "register" { // the shell checks what follows its verb, and a node's value follows register's path
+		checked = 1
+	}
+	if err := process.CheckEmpty(c.Flags(), args, checked); err != nil {
+		return cmdline.UsageError{Err: err}
+	}
+	return nil
 }

@@ -1,4 +1,4 @@
-package command
+package dump
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/internal/command/dump"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
@@ -34,16 +33,18 @@ func (f *whereFlags) isSet() bool { return f.config != "" || f.dataDir != "" || 
 // stored is a log or a set of snapshots that is open for reading.
 type stored struct {
 	fs    disk.FS
-	place dump.Place
+	place Place
 	close func()
 }
 
 // open locates the log or the snapshots, depending on kind.
 func (f *whereFlags) open(ctx context.Context, cmd *cobra.Command, args []string, kind userfile.Kind) (s stored, err error) {
-	find, dataDir := dump.FindSnapshots, ""
+	find := FindSnapshots
+	dataDir := ""
 	dir := func(c *config.Config) string { return c.Data.Dir }
 	if kind == userfile.Log {
-		find, dir = dump.FindLog, func(c *config.Config) string {
+		find = FindLog
+		dir = func(c *config.Config) string {
 			dataDir = c.Data.Dir
 			return c.Data.LogDir
 		}
@@ -90,7 +91,7 @@ func (f *whereFlags) folder(args []string, of func(*config.Config) string) (stri
 
 // styleFlags are those of both dumps.
 type styleFlags struct {
-	dump.Style
+	Style
 	utc bool
 }
 
@@ -102,7 +103,7 @@ func (f *styleFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.utc, "utc", false, "print times in UTC instead of local time")
 }
 
-func (f *styleFlags) style() dump.Style {
+func (f *styleFlags) style() Style {
 	s := f.Style
 	s.Location = location(f.utc)
 	s.Data = s.Data || s.Full
@@ -130,20 +131,20 @@ func (f *filterFlags) add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.ops, "op", nil, "only these operations: `NAME`[,NAME…], such as delete")
 }
 
-func (f *filterFlags) parse() (filter dump.Filter, err error) {
-	filter = dump.Filter{Path: f.path, Ops: f.ops}
+func (f *filterFlags) parse() (filter Filter, err error) {
+	filter = Filter{Path: f.path, Ops: f.ops}
 	if f.from != "" {
-		if filter.From, err = dump.ParseZxid(f.from); err != nil {
+		if filter.From, err = ParseZxid(f.from); err != nil {
 			return filter, fmt.Errorf("--from: %w", err)
 		}
 	}
 	if f.to != "" {
-		if filter.To, err = dump.ParseZxid(f.to); err != nil {
+		if filter.To, err = ParseZxid(f.to); err != nil {
 			return filter, fmt.Errorf("--to: %w", err)
 		}
 	}
 	if f.session != "" {
-		if filter.Session, err = dump.ParseSession(f.session); err != nil {
+		if filter.Session, err = ParseSession(f.session); err != nil {
 			return filter, fmt.Errorf("--session: %w", err)
 		}
 	}

@@ -1,4 +1,4 @@
-package command
+package cli
 
 import (
 	"strings"
@@ -6,7 +6,7 @@ import (
 )
 
 func TestFlagsMayFollowTheVerb(t *testing.T) {
-	flags := newCLICommand().Flags()
+	flags := New("").Flags()
 	for line, want := range map[string]string{
 		"ls / --server zk2":                    "--server zk2 ls /",
 		"-timeout 5 ls -server=zk2 -s / --tls": "--timeout 5 --server=zk2 --tls ls -s /",
@@ -30,7 +30,7 @@ func TestFlagsMayFollowTheVerb(t *testing.T) {
 		"get /x -o json --help":                "get /x -o json --help",
 		"ls / --server":                        "--server",
 	} {
-		if got := strings.Join(doubleDashes(flags, strings.Fields(line)), " "); got != want {
+		if got := strings.Join(DoubleDashes(flags, strings.Fields(line)), " "); got != want {
 			t.Errorf("%s: got %s, want %s", line, got, want)
 		}
 	}

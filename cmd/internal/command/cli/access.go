@@ -1,4 +1,4 @@
-package command
+package cli
 
 import (
 	"fmt"
@@ -33,8 +33,8 @@ func otherContext(access *connect.Flags) func(name string, ask bool) (*connect.C
 	}
 }
 
-// contextNames returns a function that lists the context names. It returns nil if the contexts file cannot be read.
-func contextNames(access *connect.Flags) func() []string {
+// ContextNames returns a function that lists the context names. It returns nil if the contexts file cannot be read.
+func ContextNames(access *connect.Flags) func() []string {
 	return func() []string {
 		file, err := access.File()
 		if err != nil {

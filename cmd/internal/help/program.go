@@ -1,4 +1,4 @@
-package command
+package help
 
 import (
 	"fmt"
@@ -9,14 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/internal/help"
 	"github.com/troupekeeper/troupe/cmd/internal/shell"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
 // flagGroups lists the headings of long lists of flags, in the order in which they are shown.
-var flagGroups = []help.FlagGroup{
+var flagGroups = []FlagGroup{
 	{Title: "Configuration", Command: "serve", Flags: "set check help-config"},
 	{Title: "Network", Command: "serve", Flags: "client-* admin-port"},
 	{Title: "Storage", Command: "serve", Flags: "data-*"},
@@ -46,14 +45,14 @@ var flagGroups = []help.FlagGroup{
 	{Title: "TLS", Command: "*", Flags: "tls*"},
 }
 
-// reference returns the source of --help, the man pages and the manual's command reference.
-func reference(root *cobra.Command) help.Reference {
+// NewReference returns the source of --help, the man pages and the manual's command reference.
+func NewReference(root *cobra.Command) Reference {
 	verbs := shell.New(shell.Options{}).Commands()
-	return help.Reference{Root: root, FlagGroups: flagGroups, Verbs: map[string][]*commands.Command{"troupe cli": verbs}}
+	return Reference{Root: root, FlagGroups: flagGroups, Verbs: map[string][]*commands.Command{"troupe cli": verbs}}
 }
 
-// writeManPages writes a man page for each command. The pages are dated only by SOURCE_DATE_EPOCH, so that builds are reproducible.
-func writeManPages(root *cobra.Command, dir string) error {
+// WriteManPages writes a man page for each command. The pages are dated only by SOURCE_DATE_EPOCH, so that builds are reproducible.
+func WriteManPages(root *cobra.Command, dir string) error {
 	var date string
 	if text := os.Getenv("SOURCE_DATE_EPOCH"); text != "" {
 		seconds, err := strconv.ParseInt(text, 10, 64)
@@ -65,7 +64,7 @@ func writeManPages(root *cobra.Command, dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("write man pages: %w", err)
 	}
-	for name, page := range reference(root).ManPages(date) {
+	for name, page := range NewReference(root).ManPages(date) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(page), 0o644); err != nil {
 			return fmt.Errorf("write man pages: %w", err)
 		}

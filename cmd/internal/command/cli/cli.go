@@ -1,4 +1,4 @@
-package command
+package cli
 
 import (
 	"context"
@@ -19,9 +19,9 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/shell"
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
 	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 )
 
 const cliLong = `Connects to a running Troupe or ZooKeeper ensemble. If you specify a command, it runs that command and exits, with a
@@ -55,9 +55,9 @@ const cliExample = `  troupe cli ls /
   troupe cli addWatch /services
   troupe cli < commands.txt`
 
-// newCLICommand makes the subcommand cli. What goes wrong in a command it prints
-// itself; the error is an operate.ExitCode then.
-func newCLICommand() *cobra.Command {
+// New creates the cli command, whose shell reports the given version. It prints the error of a shell command itself, and then returns
+// an operate.ExitCode.
+func New(version string) *cobra.Command {
 	var o shell.Options
 	cmd := &cobra.Command{
 		Use:                "cli [@context] [flags] [command [arguments]]",
@@ -70,7 +70,7 @@ func newCLICommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
-	addSessionFlags(flags, &o.Servers, &o.Timeout, &o.Wait)
+	AddSessionFlags(flags, &o.Servers, &o.Timeout, &o.Wait)
 	flags.StringVar(&o.Admin, "admin", "", "admin server address for commands such as leader and move-leader: [https://]host:port[/path]; "+
 		"or set $TROUPE_ADMIN (default: port 8080 on the hosts in --server)")
 	flags.BoolVarP(&o.ReadOnly, "readonly", "r", false, "allow connecting to a read-only server")
@@ -81,12 +81,12 @@ func newCLICommand() *cobra.Command {
 	profiles := flags.Bool("list-profiles", false, "print the profile names and exit")
 	access := connect.Add(flags, nil)
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return completeCLI(cmd, o, access, args, begun)
+		return Complete(cmd, o, access, args, begun)
 	}
 	help := flags.BoolP("help", "h", false, "show this help")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		args = doubleDashes(flags, args)
-		if err := checkEmpty(cmd, args); err != nil {
+		args = DoubleDashes(flags, args)
+		if err := CheckEmpty(cmd, args); err != nil {
 			return err
 		}
 		if err := flags.Parse(args); err != nil {
@@ -108,17 +108,24 @@ func newCLICommand() *cobra.Command {
 			return cmdline.UsageError{Err: fmt.Errorf("cli: %w", err)}
 		}
 		o.Auth, o.TLS, o.SASL, o.Ask = to.Auth, to.TLS, to.SASL, access.Ask
-		o.Context, o.Other, o.Contexts = to.Context, otherContext(access), contextNames(access)
+		o.Context = to.Context
+		o.Other = otherContext(access)
+		o.Contexts = ContextNames(access)
 		for _, note := range append(to.Notes, shownCredential(flags.Args())...) {
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 		}
 		if o.Admin == "" && !flags.Changed("server") && o.Servers == operate.DefaultServer { // no server was named
 			o.Admin = commands.DefaultAdmin
 		}
-		o.Version, o.Out, o.Err, o.In = cliVersion(), cmd.OutOrStdout(), cmd.ErrOrStderr(), os.Stdin
-		o.Terminal, o.OutTerminal, o.History = isTerminal(os.Stderr), isTerminal(os.Stdout), historyFile()
+		o.Version = version
+		o.Out = cmd.OutOrStdout()
+		o.Err = cmd.ErrOrStderr()
+		o.In = os.Stdin
+		o.Terminal = screen.IsTerminal(os.Stderr)
+		o.OutTerminal = screen.IsTerminal(os.Stdout)
+		o.History = historyFile()
 		o.Color = os.Getenv("NO_COLOR") == ""
-		o.Typing = isTerminal(os.Stdin) && (o.OutTerminal || o.Terminal)
+		o.Typing = screen.IsTerminal(os.Stdin) && (o.OutTerminal || o.Terminal)
 		if cmd.Name() == "cli" { // the shell can change its servers
 			target = operate.Login(cmd)
 		}
@@ -132,14 +139,14 @@ func newCLICommand() *cobra.Command {
 
 // cliFlagError returns the usage error for an invalid flag. As in the shell, a suggestion appears only on a terminal.
 func cliFlagError(cmd *cobra.Command, err error) error {
-	if isTerminal(os.Stderr) && errors.As(err, new(*pflag.NotExistError)) {
-		return cmdline.UsageError{Err: fmt.Errorf("cli: %w", nearestFlag(cmd, err))}
+	if screen.IsTerminal(os.Stderr) && errors.As(err, new(*pflag.NotExistError)) {
+		return cmdline.UsageError{Err: fmt.Errorf("cli: %w", operate.NearestFlag(cmd, err))}
 	}
 	return cmdline.UsageError{Err: fmt.Errorf("cli: %w; see troupe cli --help", err)}
 }
 
-// addSessionFlags adds the flags that cli shares with lock and register, besides those of package connect.
-func addSessionFlags(flags *pflag.FlagSet, servers *string, timeout *time.Duration, wait *bool) {
+// AddSessionFlags adds the flags that cli shares with lock and register, besides those of package connect.
+func AddSessionFlags(flags *pflag.FlagSet, servers *string, timeout *time.Duration, wait *bool) {
 	flags.StringVarP(servers, "server", "s", "127.0.0.1:2181", "servers and chroot: host:port[,host:port…][/chroot]; or set $TROUPE_SERVER")
 	flags.VarP((*milliseconds)(timeout), "timeout", "t", "session timeout, in milliseconds or as a duration such as 10s")
 	flags.BoolVarP(wait, "waitforconnection", "w", false, "retry until a server responds")
@@ -181,14 +188,6 @@ func historyFile() string {
 		dir = filepath.Join(home, ".local", "state")
 	}
 	return filepath.Join(dir, "troupe", "cli_history")
-}
-
-// cliVersion is the program's version with the commit it was built from, where that is known.
-func cliVersion() string {
-	if commit := server.Commit(); commit != "" {
-		return server.Version + "-" + commit
-	}
-	return server.Version
 }
 
 // milliseconds is a duration that may be written as a bare number of milliseconds, as zkCli has it.

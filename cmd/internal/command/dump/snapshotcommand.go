@@ -1,11 +1,10 @@
-package command
+package dump
 
 import (
 	"context"
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/internal/command/dump"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
@@ -26,8 +25,8 @@ be running.
 
 Exit code: 0 all snapshots are intact; 1 at least one is corrupt; 2 usage error, or nothing could be read.`
 
-// newSnapshotCommand makes the subcommand snapshot, which reads snapshots.
-func newSnapshotCommand() *cobra.Command {
+// NewSnapshot makes the subcommand snapshot, which reads snapshots.
+func NewSnapshot() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "snapshot",
 		Short: "Print and check snapshots",
@@ -50,7 +49,7 @@ func newSnapshotDumpCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dump [FILE|DIR]",
 		Short: "Print a snapshot",
-		Long:  snapshotDumpLong + dump.SnapshotFields,
+		Long:  snapshotDumpLong + SnapshotFields,
 		Example: `  troupe snapshot dump --summary
   troupe snapshot dump --sort --path /config --data
   troupe snapshot dump --json /var/lib/troupe | jq 'select(.kind == "node") | .path'`,
@@ -72,7 +71,7 @@ func (f *snapshotDumpFlags) run(cmd *cobra.Command, args []string) error {
 		return cmdline.UsageError{Err: err}
 	}
 	return f.where.read(cmd, args, userfile.Snapshot, func(ctx context.Context, in stored) (bool, error) {
-		return dump.Snapshot(ctx, dump.SnapshotOptions{
+		return Snapshot(ctx, SnapshotOptions{
 			FS: in.fs, Place: in.place, Filter: filter, Style: f.style.style(), Sort: f.sort, Summary: f.summary,
 			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
 		})
@@ -89,7 +88,7 @@ func newSnapshotCheckCommand() *cobra.Command {
 		Args:  atMostOneArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return where.read(cmd, args, userfile.Snapshot, func(ctx context.Context, in stored) (bool, error) {
-				return dump.CheckSnapshots(ctx, in.fs, in.place, dump.Style{Location: location(utc)}, cmd.OutOrStdout())
+				return CheckSnapshots(ctx, in.fs, in.place, Style{Location: location(utc)}, cmd.OutOrStdout())
 			})
 		},
 	}

@@ -1,4 +1,4 @@
-package command
+package dump
 
 import (
 	"bufio"
@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/internal/command/dump"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
+	"github.com/troupekeeper/troupe/server/tool/screen"
 	"github.com/troupekeeper/troupe/server/tool/userfile"
 )
 
@@ -42,8 +42,8 @@ be stopped.
 
 Exit code: 0 the log is intact; 1 it is corrupt; 2 usage error, unreadable log, or the log was not truncated.`
 
-// newLogCommand makes the subcommand log, which reads and repairs transaction logs.
-func newLogCommand() *cobra.Command {
+// NewLog makes the subcommand log, which reads and repairs transaction logs.
+func NewLog() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "log",
 		Short: "Print, check and repair the transaction log",
@@ -66,7 +66,7 @@ func newLogDumpCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dump [FILE|DIR]",
 		Short: "Print the transactions",
-		Long:  logDumpLong + dump.LogFields,
+		Long:  logDumpLong + LogFields,
 		Example: `  troupe log dump --tail 20
   troupe log dump --path /locks --from 0x10000002a --data
   troupe log dump --session 0x10000a1b2c30000 /var/lib/troupe
@@ -91,7 +91,7 @@ func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 		return cmdline.UsageError{Err: fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
 	}
 	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
-		return dump.Log(ctx, dump.LogOptions{
+		return Log(ctx, LogOptions{
 			FS: in.fs, Place: in.place, Filter: filter, Style: f.style.style(), Tail: f.tail,
 			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
 		})
@@ -127,7 +127,7 @@ func newLogCheckCommand() *cobra.Command {
 }
 
 func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
-	style := dump.Style{Location: location(f.utc)}
+	style := Style{Location: location(f.utc)}
 	if f.cut != "" {
 		return f.runCut(cmd, args, style)
 	}
@@ -135,11 +135,11 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 		return cmdline.UsageError{Err: errors.New("--yes requires --cut")}
 	}
 	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
-		return dump.CheckLog(ctx, in.fs, in.place, style, cmd.OutOrStdout())
+		return CheckLog(ctx, in.fs, in.place, style, cmd.OutOrStdout())
 	})
 }
 
-func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style dump.Style) error {
+func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style Style) error {
 	if len(args) > 0 || f.where.isSet() {
 		return cmdline.UsageError{Err: errors.New("--cut already names the file: do not pass another file, directory or configuration")}
 	}
@@ -147,7 +147,7 @@ func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style dump.Sty
 	if err != nil {
 		return cmdline.UsageError{Err: fmt.Errorf("--cut: %w", err)}
 	}
-	whole, err := dump.Cut(cmd.Context(), dump.CutOptions{
+	whole, err := Cut(cmd.Context(), CutOptions{
 		FS: disk.OSFS{}, File: file, Offset: off, Style: style, Out: cmd.OutOrStdout(),
 		Agree: func() (bool, error) { return f.agree(cmd) },
 	})
@@ -158,7 +158,7 @@ func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style dump.Sty
 func (f *logCheckFlags) agree(cmd *cobra.Command) (bool, error) {
 	if !f.yes {
 		in, isFile := cmd.InOrStdin().(*os.File)
-		if isFile && !isTerminal(in) {
+		if isFile && !screen.IsTerminal(in) {
 			return false, errors.New("confirmation required, but standard input is not a terminal: pass --yes")
 		}
 		fmt.Fprint(cmd.OutOrStdout(), "Continue? Type yes: ")

@@ -1,4 +1,4 @@
-package command
+package cli
 
 import (
 	"slices"
@@ -9,8 +9,9 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/shell/commands"
 )
 
-func newWhoCommand() *cobra.Command {
-	cmd := fromShell("who")
+// NewWho creates the who command.
+func NewWho(version string) *cobra.Command {
+	cmd := fromShell("who", version)
 	cmd.Use = "who [SESSION|USER|ADDRESS|PATH] [flags]"
 	cmd.Short = "Explain a session, a client or a lock, and what has happened to it"
 	cmd.Long = "Shows who is behind a session, a user or an address, or who holds and waits at a path. It adds ended sessions, lost\n" +
@@ -19,8 +20,9 @@ func newWhoCommand() *cobra.Command {
 	return cmd
 }
 
-func newTopCommand() *cobra.Command {
-	cmd := fromShell("top")
+// NewTop creates the top command.
+func NewTop(version string) *cobra.Command {
+	cmd := fromShell("top", version)
 	cmd.Use = "top [PATH] [flags]"
 	cmd.Short = "List the busiest clients or subtrees"
 	cmd.Long = "Lists the busiest clients of all members, like top, or with --group path the busiest subtrees below a path. On a\n" +
@@ -30,8 +32,8 @@ func newTopCommand() *cobra.Command {
 }
 
 // fromShell returns a command that runs troupe cli with a verb before its arguments. The shell parses the verb's options.
-func fromShell(verb string) *cobra.Command {
-	cmd := newCLICommand()
+func fromShell(verb, version string) *cobra.Command {
+	cmd := New(version)
 	all := commands.All()
 	for _, o := range all[slices.IndexFunc(all, func(c *commands.Command) bool { return c.Name == verb })].Options {
 		if o.Value == "" {
