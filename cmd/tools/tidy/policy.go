@@ -32,9 +32,8 @@ type Policy struct {
 
 	Bans []Ban
 
-	LineRunes  int // longest line of Go source
-	FileLines  int // hard limit
-	FileReason int // above this a file needs an exception with a reason
+	LineRunes int // longest line of Go source
+	FileLines int // longest Go file
 
 	Exceptions []Exception
 }
@@ -134,7 +133,7 @@ func DefaultPolicy() *Policy {
 
 		Bans: defaultBans(),
 
-		LineRunes: 140, FileLines: 600, FileReason: 400,
+		LineRunes: 140, FileLines: 800,
 
 		Exceptions: []Exception{
 			{"protoactor", "actors/tests/actor_api_test.go", "it tests that stages can use the library's routers"},

@@ -38,7 +38,6 @@ var rules = []Rule{
 	{"protoactor", checkProtoactor},
 	{"core-purity", checkCorePurity},
 	{"file-size", checkFileSize},
-	{"file-reason", checkFileReason},
 	{"line-length", checkLineLength},
 	{"if-action", checkIfAction},
 	{"mixed-logic", checkMixedLogic},

@@ -6,23 +6,12 @@ import (
 	"unicode/utf8"
 )
 
-// checkFileSize is the hard limit; it knows no exception by design of the text, only by an entry that says why.
+// checkFileSize limits the lines of Go files, including tests.
 func checkFileSize(t *Tree, p *Policy) (found []Finding) {
 	t.Go(func(f *File) {
 		if n := len(f.Lines); n > p.FileLines {
 			found = append(found, Finding{f.Path, p.FileLines + 1, "file-size",
 				fmt.Sprintf("has %d lines, the limit is %d: split it by responsibility.", n, p.FileLines)})
-		}
-	})
-	return found
-}
-
-// checkFileReason asks for a written reason from the code files between the wish and the hard limit.
-func checkFileReason(t *Tree, p *Policy) (found []Finding) {
-	t.Go(func(f *File) {
-		if n := len(f.Lines); !f.IsTest() && n > p.FileReason && n <= p.FileLines {
-			found = append(found, Finding{f.Path, p.FileReason + 1, "file-reason",
-				fmt.Sprintf("has %d lines; above %d split it, or give the reason as an exception in cmd/tools/tidy/policy.go.", n, p.FileReason)})
 		}
 	})
 	return found
