@@ -34,7 +34,6 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/command/user"
 	"github.com/troupekeeper/troupe/cmd/internal/help"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
-	"github.com/troupekeeper/troupe/messages/notation/numflag"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/process"
@@ -165,8 +164,8 @@ func (p Program) newRoot() *cobra.Command {
 
 // useNotation gives the counts and durations in the flags of c and of all commands below it the same syntax.
 func useNotation(c *cobra.Command) {
-	c.Flags().VisitAll(numflag.UseNotation)
-	c.PersistentFlags().VisitAll(numflag.UseNotation)
+	c.Flags().VisitAll(cmdline.UseNotation)
+	c.PersistentFlags().VisitAll(cmdline.UseNotation)
 	for _, below := range c.Commands() {
 		useNotation(below)
 	}

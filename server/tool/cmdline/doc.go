@@ -1,2 +1,3 @@
-// Package cmdline has the error for an invalid command line, which the commands in cmd and in bench share.
+// Package cmdline has what the commands in cmd and in bench share: the error for an invalid command line, and the syntax of package
+// notation for numeric flags.
 package cmdline

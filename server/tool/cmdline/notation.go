@@ -1,4 +1,4 @@
-package numflag
+package cmdline
 
 import (
 	"fmt"
