@@ -115,11 +115,11 @@ run_step() { # name lane timeout description
 
 # run_lane runs the steps whose lane matches a pattern, one after another.
 run_lane() { # steps pattern
-	local name lane limit what
+	local name lane limit
 	lanes=()
 	trap interrupt TERM HUP
-	while read -r name _ lane limit what <&3 && [ "$interrupted" = 0 ]; do
-		[[ ! $lane =~ ^($2)$ ]] || run_step "$name" "$lane" "${CI_TIMEOUT:-$limit}" "$what" 3<&-
+	while read -r name _ lane limit <&3 && [ "$interrupted" = 0 ]; do
+		[[ ! $lane =~ ^($2)$ ]] || run_step "$name" "$lane" "${CI_TIMEOUT:-$limit}" "$(summary "$name")" 3<&-
 	done 3<<<"$1"
 }
 

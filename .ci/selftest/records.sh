@@ -5,12 +5,15 @@
 new_repository records
 stub() { printf '. .ci/lib/step.sh\n%s\n' "$2" >".ci/steps/$1"; } # step script
 for step in .ci/steps/*; do stub "${step##*/}" true; done
+printf '#!/usr/bin/env bash\n# the summary\n#\n# the details\ntrue\n# a later comment\n' >.ci/steps/fuzz
 stub sim 'full_form || true; : "${SIM_SEEDS-}"'
 echo ignored >.gitignore
 git add --all
 git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -q --no-verify -m test
 
 ran='0|!not repeated' repeated='0|^[a-z]+ +passed .* not repeated: passed on|^ci: 1 passed, 0 failed'
+expect "the list" '0|^fuzz .* named  the summary$|^sim |!the details' .ci/run --list
+expect "the description of a step" '0|^== fuzz: the summary$|^the details$|!later comment|!sim' .ci/run --list fuzz
 expect "the first run" "$ran" .ci/run sim
 expect "the second run" "$repeated" .ci/run sim
 expect "--fresh" "$ran" .ci/run --fresh sim
