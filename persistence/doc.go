@@ -12,11 +12,14 @@
 // There is no clock, goroutine or random source here; the owner calls, and the call returns when it is done. FORMAT.md
 // describes every byte on disk, DESIGN.md the rules for crashes and damage, and the reasons. The parts are packages of their own:
 //
-//	disk      the file system: real, in memory with crashes, with faults; what a person is told of damage
+//	disk      the file system, real or in memory with crashes, and the errors for damage
 //	txnlog    the transaction log
 //	snapshot  the container of a snapshot
 //	tree      nodes, sessions and ACLs in memory
 //	watch     the table of watches
 //	zookeeper the data of a ZooKeeper, to start with and to go back to
+//	backup    backup files; its subpackages archive, select and encrypt them
+//	bucket    object storage as a file system
+//	history   the past values of nodes
 //	disktest  the kit of tests that need a disk
 package persistence

@@ -20,7 +20,7 @@ import (
 //   - A committed transaction passes in zxid order, together with the request that it belongs to and the reads behind
 //     that request.
 //   - A rejected write passes after all transactions that were proposed before it, and before the next one, so its client sees the state
-//     that explains the rejection. See package rejection.
+//     that explains the rejection. See actors/stage/rejection.go.
 //   - Pings never wait, not even for replies to earlier requests: a slow disk must not look like a dead server.
 type Processor struct {
 	last      messages.Zxid // the last transaction that has passed

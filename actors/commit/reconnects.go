@@ -7,7 +7,7 @@ import (
 )
 
 // withdrawAnswers discards the waiting answers to reconnects that a failed leader has decided, and adds those reconnects to c.reconnects.
-// Package handshake explains why.
+// actors/stage/handshake.go explains why.
 func (c *Processor) withdrawAnswers() {
 	var queues []*sessionQueue
 	c.eachWaiting(func(item *queuedRequest) {

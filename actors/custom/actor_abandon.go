@@ -13,7 +13,7 @@ import (
 // stage's result, and are never executed, whatever the policy:
 //
 //   - The session expires or is killed. Its locks must not wait for the stage.
-//   - The client reconnects. The answer to its handshake waits for the outcome of all earlier requests; see package handshake.
+//   - The client reconnects. The answer to its handshake waits for the outcome of all earlier requests (actors/stage/handshake.go).
 //   - The connection has closed, and requests are still waiting for the stage a moment later. They no longer count towards
 //     globalOutstandingLimit, so nothing else limits their number.
 //

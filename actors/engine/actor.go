@@ -11,7 +11,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// StepRunner stands between an actor's mailbox and its handler. The zero value is ready for use.
+// StepRunner stands between an actor's mailbox and its handler, and lets the handler work on a long message in short steps, between which
+// the other actors of the loop run. The zero value is ready for use.
+//
+// The handler is a coroutine that runs only during the actor's turn, so its code stays sequential and deterministic. Messages are handled
+// one at a time and in order, except those that the handler takes with Offer. A message whose handling has started is finished before the
+// actor stops, unless the handler abandons it.
 type StepRunner struct {
 	resume func() (struct{}, bool) // nil unless a coroutine exists
 	stop   func()

@@ -7,6 +7,7 @@
 //	mailbox            a queue that notifies its actor when it is empty (Drained)
 //	dispatch           loops: goroutines shared by actors, so that a message needs no goroutine switch
 //	dispatch_lend      how a loop runs code that may not return
+//	actor              StepRunner, which handles a long message in steps
 //	props, supervise   how actors are started, and what happens when one panics
 //	inspect            the supervision tree and the load of each actor, read without sending a message
 //	metric, timeline   counters and summaries, and the latency breakdown of writes

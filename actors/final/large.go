@@ -33,7 +33,7 @@ type largeTxn struct {
 	before  messages.Zxid
 	work    int          // since the last pause
 	results []byte       // of a multi, encoded
-	aside   func(func()) // see steps.Runner.Aside
+	aside   func(func()) // see engine.StepRunner.Aside
 	pause   func()
 }
 

@@ -10,7 +10,7 @@
 //   - Request ids increase and are never reused. They continue from one pipeline to the next, and each process starts at a random
 //     number.
 //   - A session is attached to one connection. Its requests from any other connection are dropped.
-//   - A reconnect is answered only after the requests of the session's earlier connections (package handshake).
+//   - A reconnect is answered only after the requests of the session's earlier connections (actors/stage/handshake.go).
 //
 // If the number of requests in the pipeline is limited, the excess waits here (throttle.go).
 //

@@ -294,8 +294,8 @@ func (p *Processor) Revalidated(m *messages.Revalidated) {
 	p.answerHandshake(m.Conn, m.Session, answer)
 }
 
-// answerHandshake sends the answer to a connect request through the pipeline, behind the session's earlier requests. Package handshake
-// explains why.
+// answerHandshake sends the answer to a connect request through the pipeline, behind the session's earlier requests.
+// actors/stage/handshake.go explains why.
 func (p *Processor) answerHandshake(conn messages.ConnID, session messages.SessionID, answer stage.HandshakeAnswer) {
 	p.lastRequest++
 	r := answer.Request(conn, session, p.lastRequest)

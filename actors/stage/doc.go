@@ -4,4 +4,7 @@
 //
 // Stages know each other only through Links and messages, so this package imports none of them. A stage's environment does not change
 // during its lifetime, except through Relink.
+//
+// The package also defines two orders that several stages keep together: that of the answer to a reconnect (handshake.go), and that of a
+// rejected write (rejection.go).
 package stage

@@ -6,7 +6,7 @@ import (
 )
 
 // DeliveryObserver is notified that a stage has been given the committed transactions from first to last, inclusive. Any goroutine may call
-// it.
+// it. Only the test kit sets one.
 type DeliveryObserver func(stage string, first, last messages.Zxid)
 
 // Delivered calls the observer unless it is nil.

@@ -19,6 +19,10 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
+// The neighbor rows measure a quiet client while other connections flood the same server. A server cannot look fast by failing: a failed
+// request of the quiet client counts as slow as the reply timeout, and every request is awaited. The flood replaces its lost connections,
+// and continues until the quiet client has its last reply.
+
 // quietInterval is the pause before each request of the quiet client.
 const quietInterval = 2 * time.Millisecond
 

@@ -1,8 +1,6 @@
-// Package page shows what the packages beside it measured: as one HTML page that needs no other file and no network, and as a PNG
-// with its charts.
+// Package page presents the results of runs, comparisons, scalability curves and outages: as one HTML [Page] that needs no other file and
+// no network, and as a PNG with its charts. Each kind of measurement has its own file, and saved.go interprets older results.
 //
-// What enters: results of runs, comparisons, growths or outages. What leaves: a [Page].
-//
-// What always holds: this package says what is on a page, for each kind of measurement in a file of its own. Package chart draws
-// it, and knows no measurement.
+// The charts, [Lines] and [Bars], know nothing about measurements. They are arranged once and drawn on an SVG or a PNG [Canvas]. No two
+// texts overlap: labels that would are omitted, and legends wrap.
 package page

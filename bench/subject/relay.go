@@ -8,6 +8,10 @@ import (
 	"time"
 )
 
+// A relay delays TCP connections as a long link would, and needs no privileges. Each direction keeps reading while earlier data waits, so
+// the delay does not limit the throughput; a full buffer blocks the sender. The end of a stream is delayed like data, and a new connection
+// takes one round trip. There is no packet loss or slow start, and a connection that the target refuses is accepted and then reset.
+
 const (
 	// A direction holds the data that is in flight at bytesPerSecond, and spareBlocks more.
 	bytesPerSecond = 1 << 30

@@ -9,6 +9,9 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
+// Neither Troupe nor ZooKeeper sends a reason when a connection limit is reached: both accept the connection and close it. The evidence for
+// a limit is that the same server has accepted other connections with the same settings.
+
 // ConnLimitRemedy is the advice for lifting the limit of connections per client address.
 const ConnLimitRemedy = "start Troupe with `--set maxClientCnxns=0`, or add maxClientCnxns=0 to ZooKeeper's zoo.cfg and restart it"
 

@@ -12,8 +12,8 @@ import (
 // old write could take effect after newer requests. Only the failed leader knew where each session is, so a leader replicates every move,
 // in memory:
 //
-//   - A move is sent to the learners before the heartbeat that the reconnect waits for (package handshake), and before the answer to a
-//     paired follower (follower_commit.go). A quorum therefore has the move before the client gets an answer.
+//   - A move is sent to the learners before the heartbeat that the reconnect waits for (actors/stage/handshake.go), and before the
+//     answer to a paired follower (follower_commit.go). A quorum therefore has the move before the client gets an answer.
 //   - A new leader merges the lists of the servers that promise to follow it. If a quorum of them has kept its list since it last had a
 //     leader, one of those lists has each move that was answered. Otherwise the leader's list starts empty at the new epoch.
 //   - A learner receives what it lacks before it adopts the leader's history. If the lists do not connect, any session may have moved.

@@ -5,6 +5,11 @@ import (
 	"time"
 )
 
+// If the server's process IDs are unknown, the CPU time of other processes is a lower bound, so that a run is never blamed for the server's
+// own work. A process is left out if it listens on a TCP port, as every server and proxy does, or if its sockets cannot be inspected.
+// Kernel threads, which perform the server's I/O, and this process are left out too. A process that starts and exits between two samples is
+// missed.
+
 // MaxCores is the CPU usage of other processes and virtual machines above which a run is disturbed.
 const MaxCores = 0.3
 

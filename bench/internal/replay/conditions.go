@@ -54,7 +54,7 @@ func (c *connectionCounts) add(server string, n int) int {
 	return c.peak[server]
 }
 
-// addConditions records whether other work disturbed the replay. others is the result of a bystander.Meter, which is used if the
+// addConditions records whether other work disturbed the replay. others is the result of a machine.Meter, which is used if the
 // usage of the servers is unknown.
 func addConditions(r *load.Result, before, after machine.Snapshot, others time.Duration) {
 	c := machine.Conditions{Elapsed: after.At.Sub(before.At)}

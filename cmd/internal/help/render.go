@@ -10,6 +10,10 @@ import (
 	"github.com/yuin/goldmark/v2/parser"
 )
 
+// The manual's pages are rendered for a terminal. Paragraphs, lists and tables are wrapped to its width. Code blocks are never wrapped, so
+// that commands can be copied. Images and HTML comments are omitted. Headings keep their # marks, which makes them easy to search for in a
+// pager.
+
 // Options describe the output device.
 type Options struct {
 	Width int  // in columns

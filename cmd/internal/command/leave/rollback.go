@@ -17,7 +17,14 @@ import (
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
-// New returns the prepare-rollback command.
+// Helm applies the manifests of an earlier revision without rendering them again, so the chart's templates cannot check the state of the
+// ensemble before a rollback.
+//
+// With the Parallel policy, the StatefulSet controller replaces outdated pods from the highest ordinal down. It waits for the pods with
+// higher ordinals to be ready, and ignores those with lower ordinals. A rollout therefore takes the quorum if too many lower pods are
+// down, and never finishes if the first new pod needs the outdated ones for a quorum. The command prevents both.
+
+// NewRollback returns the prepare-rollback command.
 func NewRollback() *cobra.Command {
 	var f *operate.Flags
 	var r revision

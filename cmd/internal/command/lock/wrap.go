@@ -55,7 +55,7 @@ type invocation struct {
 	job      Job
 	options  client.Options
 	granted  time.Duration // the session timeout that the server has granted; 0 before the first connection
-	ctrlC    bool          // see job.Result.CtrlC
+	ctrlC    bool          // see Result.CtrlC
 }
 
 // path returns the path of the lock or the node.
