@@ -3,32 +3,13 @@ package admin
 import (
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
-	"sync"
-	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/troupekeeper/troupe/server/admin/words"
-	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 )
-
-// Capture returns the admin servers that are started during a call of start. The test must not be parallel.
-func Capture(t *testing.T, start func()) (started []*Server) {
-	var mu sync.Mutex
-	original := ownFeatures
-	t.Cleanup(func() { ownFeatures = original })
-	ownFeatures = append(slices.Clone(original), func(a *Server) (feature.Parts, error) {
-		mu.Lock()
-		defer mu.Unlock()
-		started = append(started, a)
-		return feature.Parts{}, nil
-	})
-	start()
-	return started
-}
 
 // ServedRoute describes a route or an admin command.
 type ServedRoute struct {

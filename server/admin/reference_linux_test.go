@@ -31,36 +31,25 @@ func TestReference(t *testing.T) {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(receiver.Close)
 	secret := "whsec_" + strings.Repeat("dGVzdHMg", 4)
-	var standalone, ensemble *server.Embedded
-	servers := admin.Capture(t, func() {
-		standalone = embed(t, server.EmbedOptions{Keys: map[string]string{
-			"backup.dir": t.TempDir(), "keeper.compatible": "true",
-			"maxClientMemory": "67108864", "stages": "admission,feed,ratelimit,schema,webhook",
-			"stage.admission.url": receiver.URL, "stage.admission.path": "/unused", "stage.admission.secret": secret,
-			"stage.webhook.url": receiver.URL, "stage.webhook.secret": secret,
-		}})
-		// A loaded machine must not reach these timeouts.
-		timeouts := map[string]string{"initLimit": "300", "syncLimit": "300", "failover.leaderTimeout": "30000"}
-		ensemble = embed(t, server.EmbedOptions{Servers: 2, Observers: 1, Keys: timeouts})
-	})
+	standalone := embed(t, server.EmbedOptions{Keys: map[string]string{
+		"backup.dir": t.TempDir(), "keeper.compatible": "true",
+		"maxClientMemory": "67108864", "stages": "admission,feed,ratelimit,schema,webhook",
+		"stage.admission.url": receiver.URL, "stage.admission.path": "/unused", "stage.admission.secret": secret,
+		"stage.webhook.url": receiver.URL, "stage.webhook.secret": secret,
+	}})
+	// A loaded machine must not reach these timeouts.
+	timeouts := map[string]string{"initLimit": "300", "syncLimit": "300", "failover.leaderTimeout": "30000"}
+	ensemble := embed(t, server.EmbedOptions{Servers: 2, Observers: 1, Keys: timeouts})
+	servers := []*admin.Server{adminOf(standalone.Server(1))}
+	for n := 1; n <= ensemble.Len(); n++ {
+		servers = append(servers, adminOf(ensemble.Server(n)))
+	}
 	t.Run("routes", func(t *testing.T) { checkPage(t, "http-api", "HTTP API reference", "routes", routesPage(t, servers)) })
 	t.Run("metrics", func(t *testing.T) {
 		useNamespace(t, connect(t, standalone))
 		connect(t, ensemble) // a new session is a transaction, which gives the leader its metrics per learner
 		checkPage(t, "metrics", "Metrics reference", "metrics", metricsPage(t, servers))
 	})
-}
-
-// embed runs servers until the test ends. It avoids servertest, which Go would compile a second time for the tests of this package.
-func embed(t *testing.T, o server.EmbedOptions) *server.Embedded {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	servers, err := server.Embed(ctx, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(servers.Stop)
-	return servers
 }
 
 func connect(t *testing.T, servers *server.Embedded) *client.Client {

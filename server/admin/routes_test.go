@@ -1,4 +1,4 @@
-package admin
+package admin_test
 
 import (
 	"context"
@@ -8,14 +8,17 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/internal/access"
-	"github.com/troupekeeper/troupe/server/stages"
 )
 
 // class is a group of routes with the same access rules. Its value is the letter that stands for it in the tests.
@@ -70,6 +73,10 @@ func classes() map[string]class {
 	add(endClass, "POST ", "/sessions/{id}/end", "/console/api/session/end")
 	add(repairClass, "POST ", "/recovery", "/takeover")
 	add(repairClass, "GET ", "/backups") // reveals no data
+	add(viewClass, "GET ", "/limits", "/rebalance")
+	add(operateClass, "POST ", "/limits", "/rebalance")
+	add(repairClass, "POST ", "/log-level", "/consumers/{id}/skip", "/codecs/{id}/retire")
+	add(dataClass, "", "GET /users", "POST /users", "POST /users/subtrees")
 	add(feedClass, "", "/feed")
 	add(dataClass, "POST ", "/restore", "/restore/subtree", "/undelete")
 	add(dataClass, "GET ", "/history", "/history/value", "/backup")
@@ -154,10 +161,27 @@ var callers = map[string]struct {
 	"client port, admin":            {origin{clientPort: true, remote: true, user: "ada"}, "ps", "ps", everything, everything},
 }
 
-// TestRoles requests every route and command as every kind of caller.
+// embed runs servers until the test ends. It avoids servertest, which Go would compile a second time for the tests of this package.
+func embed(t *testing.T, o server.EmbedOptions) *server.Embedded {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	servers, err := server.Embed(ctx, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(servers.Stop)
+	return servers
+}
+
+// adminOf returns the admin server of a started server, which does not export it.
+func adminOf(s *server.Server) *admin.Server {
+	return (*admin.Server)(reflect.ValueOf(s).Elem().FieldByName("admin").UnsafePointer())
+}
+
+// TestRoles requests every route and command of a complete server as every kind of caller.
 func TestRoles(t *testing.T) {
-	env := idleEnvironment(t)
-	env.Config.Admin.Enabled, env.Config.Admin.AllowedHosts = false, []string{"proxy.example"}
+	keys := map[string]string{"admin.allowedHosts": "proxy.example", "stages": "feed"}
+	a := adminOf(embed(t, server.EmbedOptions{Keys: keys}).Server(1))
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		t.Fatal(err)
@@ -165,17 +189,8 @@ func TestRoles(t *testing.T) {
 	id := func(user string) []messages.Identity {
 		return []messages.Identity{{Scheme: "digest", ID: digest.ID(user + ":pw")}}
 	}
-	a, err := Start(env, stages.NewFeed())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer a.Close()
-	all, routes, passed := classes(), a.routes(), false
-	served := map[string]bool{}
-	for i := range routes {
-		routes[i].Handler = func(http.ResponseWriter, *http.Request) { passed = true }
-		served[routes[i].Pattern] = true
-	}
+	all := classes()
+	served, admitted := a.WithoutHandlers()
 	for _, about := range words.List() {
 		served["/commands/"+about.Names[0]] = true
 	}
@@ -184,14 +199,11 @@ func TestRoles(t *testing.T) {
 			t.Errorf("%s is missing from classes(): decide who may use it", pattern)
 		}
 	}
-	h := a.handler(routes)
 	admits := func(o access.Options, from origin, pattern string) bool {
-		o.PeerUser, passed = from.peerUser, false
-		a.authorizer = access.New(o) // resets the count of failed logins
-		h.ServeHTTP(httptest.NewRecorder(), from.request(pattern, id))
-		return passed
+		o.PeerUser = from.peerUser
+		return admitted(o, from.request(pattern, id))
 	}
-	open := a.accessOptions()
+	open := a.AccessOptions()
 	open.RootACL = func() ([]messages.ACL, bool) { return messages.WorldACL(messages.PermAll), true }
 	rootACL, sasl, roles := open, open, open
 	rootACL.RootACL = func() ([]messages.ACL, bool) {
@@ -223,15 +235,11 @@ func TestRoles(t *testing.T) {
 
 // TestDisabledRoutes checks that the settings for ZooKeeper's snapshot and restore commands also cover the equivalent routes.
 func TestDisabledRoutes(t *testing.T) {
-	env := idleEnvironment(t)
-	env.Config.Admin.Enabled, env.Config.Admin.SnapshotEnabled, env.Config.Admin.RestoreEnabled = false, false, false
-	a, err := Start(env, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer a.Close()
+	a := adminOf(embed(t, server.EmbedOptions{Keys: map[string]string{
+		"admin.snapshot.enabled": "false", "admin.restore.enabled": "false", "DigestAuthenticationProvider.superDigest": admin.SuperDigest,
+	}}).Server(1))
 	for pattern, class := range classes() {
-		if class != dataClass {
+		if class != dataClass || strings.Contains(pattern, " /users") {
 			continue
 		}
 		key := "admin.snapshot.enabled"
@@ -240,7 +248,8 @@ func TestDisabledRoutes(t *testing.T) {
 		}
 		q, w := origin{remote: true}.request(pattern, nil), httptest.NewRecorder()
 		q.SetBasicAuth("super", "secret")
-		if a.served.ServeHTTP(w, q); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), key) {
+		a.Handler().ServeHTTP(w, q)
+		if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), key) {
 			t.Errorf("%s: %d %s, want 503 with %s", pattern, w.Code, w.Body, key)
 		}
 	}
