@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,7 +21,6 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/backup"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -66,7 +66,7 @@ func TestSchedulesShareADirectory(t *testing.T) {
 	dir := t.TempDir()
 	start := func() (*servertest.Member, *backup.Schedule) {
 		m := servertest.Start(t, servertest.Options{OnDisk: true, Keys: servertest.Keys(superDigest)}).Members[0]
-		return m, backups.NewSchedule(m.Server().Env(), dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
+		return m, backupEnvOf(m).newSchedule(dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
 	}
 	other, otherSchedule := start()
 	otherSchedule.Check(t.Context())
@@ -131,7 +131,7 @@ func TestBackupDuringAFailover(t *testing.T) {
 	servertest.RetrySlower(t, time.Second, func(time.Duration) error {
 		e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
 		defer e.StopAll()
-		env := e.Follower().Server().Env()
+		env := backupEnvOf(e.Follower())
 		e.Isolate(e.Leader())
 		start := time.Now()
 		stream, err := env.Backups.Take(servertest.Context(t))
@@ -151,19 +151,20 @@ func TestLostLeadershipIsNoBackupFailure(t *testing.T) {
 	t.Parallel()
 	env := servertest.Start(t, servertest.Options{}).Members[0].Server().Env()
 	var lost atomic.Bool
-	service := backup.New(backup.Options{
-		Members: members.New(members.Options{}), View: env.View,
-		Leader: func() (messages.ServerID, bool) {
-			lost.Store(true)
-			return 0, false
-		},
+	losing := *env
+	losing.Members = members.New(members.Options{})
+	service := backup.New(&losing, nil)
+	losing.Members = members.New(members.Options{})
+	members.HandleJSON(losing.Members, "backup", func(context.Context, struct{}) (bool, error) {
+		lost.Store(true)
+		return false, backup.ErrNoLeader
 	})
 	schedule := backup.NewSchedule(service, backup.ScheduleOptions{
 		FS: env.FS, Dir: "/backups", Every: config.Schedule{Interval: time.Hour}, Store: env.Store, Now: time.Now,
 		Leads: func() bool { return !lost.Load() }, Applied: env.View().LastZxid,
 	})
 	schedule.Check(t.Context())
-	if err := schedule.Problem(); err != nil || schedule.Failures() != 0 {
-		t.Errorf("%d failures: %v", schedule.Failures(), err)
+	if err := schedule.Problem(); err != nil || schedule.Failures() != 0 || !lost.Load() {
+		t.Errorf("%d failures: %v; the leadership was lost: %v", schedule.Failures(), err, lost.Load())
 	}
 }

@@ -85,7 +85,7 @@ func TestMemberIsKilledWhileABackupStreams(t *testing.T) {
 		}
 	}
 	leader := e.Leader()
-	stream, err := e.Follower().Server().Env().Backups.Take(t.Context())
+	stream, err := e.Follower().Server().Backups().Take(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature/join"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -40,7 +41,7 @@ func (s *Server) callOptions() members.Options {
 
 // otherKnownMembers returns the entries of the former, proposed and configured memberships.
 func (s *Server) otherKnownMembers() []messages.Member {
-	known := slices.Concat(s.formerMembers().Members, s.config.Ensemble.Membership.Members)
+	known := slices.Concat(join.FormerMembers(s.store).Members, s.config.Ensemble.Membership.Members)
 	if c := s.board.Status().Candidacy; c != nil {
 		known = append(known, c.Proposed.Members...)
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature/memory"
 	"github.com/troupekeeper/troupe/server/feature/prefer"
 )
 
@@ -179,7 +180,7 @@ func (s *Server) startPeer() (err error) {
 		Several: link.SeveralOptions{AtOnce: e.ReachabilityCheck, Timeout: e.ReachabilityTimeout}, ElectionTries: s.electionTries(),
 		Network: s.ports.network, QuorumAcceptor: s.ports.quorum, ElectionAcceptor: s.ports.election,
 		Tick: c.Session.Tick, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, EpochWait: max(0, e.EpochWaitMax),
-		CommitLogCount: c.Data.CommitLogCount, CommitLogBytes: commitLogBytes(), SnapshotFactor: c.Data.SnapshotSizeFactor,
+		CommitLogCount: c.Data.CommitLogCount, CommitLogBytes: memory.CommitLogBytes(), SnapshotFactor: c.Data.SnapshotSizeFactor,
 		MaxSnapSyncs: e.MaxSnapSyncs, MaxDiffSyncs: e.MaxDiffSyncs, ObserverLog: e.SyncEnabled,
 		ReadOnlyMode: c.Session.ReadOnlyMode, LeaderRefuses: !e.LeaderServes, HoldClients: e.HoldClients, LeaderTimeout: e.LeaderTimeout,
 		ObserverReconnectDelay: e.ObserverReconnectDelay, ObserverElectionDelay: e.ObserverElectionDelay,
@@ -196,7 +197,7 @@ func (s *Server) startPeer() (err error) {
 		return err
 	}
 	s.peerTimes(&o)
-	s.setPreference(&o)
+	prefer.Configure(s.env, &o, s.restores.Busy)
 	if !e.Distributed() {
 		s.asSoleMember(&o)
 	}
@@ -273,7 +274,7 @@ func (s *Server) MoveLeader(ctx context.Context, to messages.ServerID) error {
 	err := s.moveLeader(ctx, to)
 	if err == nil {
 		st := s.board.Status()
-		s.env.HoldLeader(ctx, cmp.Or(to, st.OtherLeader, st.Leader), prefer.AfterMove)
+		prefer.HoldLeader(ctx, s.env, cmp.Or(to, st.OtherLeader, st.Leader), prefer.AfterMove)
 	}
 	return err
 }

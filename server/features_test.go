@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -22,7 +23,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
@@ -37,13 +37,13 @@ import (
 // bell is a feature with all five parts.
 type bell struct{ running, rings atomic.Int64 }
 
-func (b *bell) start(env *words.Environment) (feature.Parts, error) {
+func (b *bell) start(env *feature.Env) feature.Parts {
 	b.running.Add(1)
 	return feature.Parts{
 		Stop: func() { b.running.Add(-1) },
-		Routes: []feature.Route{{Pattern: "POST /bell", Need: access.Operator, Handler: func(w http.ResponseWriter, _ *http.Request) {
-			feature.WriteJSON(&env.Runtime.Log, w, http.StatusOK, b.rings.Add(1))
-		}}},
+		Routes: []feature.Route{env.Handle(ringBell, feature.Rule{Need: access.Operator}, func(*feature.Call, adminport.None) (int64, error) {
+			return b.rings.Add(1), nil
+		})},
 		Metrics: []prometheus.Collector{prometheus.NewCounterFunc(
 			prometheus.CounterOpts{Namespace: feature.Namespace, Name: "bell_rings_total"}, func() float64 { return float64(b.rings.Load()) })},
 		Findings: func() []feature.Finding {
@@ -52,11 +52,22 @@ func (b *bell) start(env *words.Environment) (feature.Parts, error) {
 			}
 			return []feature.Finding{{Code: "bell_rang", Degraded: true, Text: "the bell has rung", Next: "troupe help bells"}}
 		},
-	}, nil
+	}
+}
+
+var ringBell = adminport.Endpoint[adminport.None, int64]{Pattern: "POST /bell"}
+
+// featureHook is the argument of Options.BeforeFeature.
+type featureHook = func(*feature.Env, *feature.Set, *feature.Parts)
+
+// startFirst returns a hook that starts a feature before those of the server.
+func startFirst(start func(*feature.Env) feature.Parts) featureHook {
+	var once sync.Once
+	return func(env *feature.Env, set *feature.Set, _ *feature.Parts) { once.Do(func() { set.Add(start(env)) }) }
 }
 
 // startWithFeatures starts three members with edited lists of features, the viewer vera and the operator otto.
-func startWithFeatures(t *testing.T, edit func(n int, list []server.Starter) []server.Starter) *servertest.Ensemble {
+func startWithFeatures(t *testing.T, hook func(n int) featureHook) *servertest.Ensemble {
 	t.Helper()
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
@@ -65,7 +76,7 @@ func startWithFeatures(t *testing.T, edit func(n int, list []server.Starter) []s
 	return servertest.Start(t, servertest.Options{
 		Voters: 3, Keys: servertest.Keys("admin.viewers=digest:"+digest.ID("vera:pw"), "admin.operators=digest:"+digest.ID("otto:pw")),
 		Change: func(m *servertest.Member, o *server.Options) {
-			o.EditFeatures(func(list []server.Starter) []server.Starter { return edit(m.ID, list) })
+			o.BeforeFeature(hook(m.ID))
 		},
 	})
 }
@@ -127,11 +138,11 @@ func TestBackupScheduleHasMetrics(t *testing.T) {
 func TestFeatureHasAllFiveParts(t *testing.T) {
 	t.Parallel()
 	var b bell
-	e := startWithFeatures(t, func(n int, list []server.Starter) []server.Starter {
+	e := startWithFeatures(t, func(n int) featureHook {
 		if n != 2 {
-			return list
+			return nil
 		}
-		return slices.Insert(list, 1, b.start)
+		return startFirst(b.start)
 	})
 	if n := b.running.Load(); n != 1 {
 		t.Fatalf("%d instances of the feature are running, want 1", n)
@@ -186,21 +197,12 @@ func TestFeatureHasAllFiveParts(t *testing.T) {
 func TestFeatureRoutesReplaceNoOtherRoute(t *testing.T) {
 	t.Parallel()
 	const planted = "GET /commands/ruok"
-	replacing := func(*words.Environment) (feature.Parts, error) {
-		return feature.Parts{Routes: []feature.Route{{Pattern: planted, Need: access.Viewer, Handler: http.NotFound}}}, nil
+	withheld := []feature.Route{{Pattern: planted}}
+	withholdRoutes := func(_ *feature.Env, _ *feature.Set, p *feature.Parts) {
+		withheld = append(withheld, p.Routes...)
+		p.Routes = nil
 	}
-	var withheld []feature.Route
-	withholdRoutes := func(list []server.Starter) (edited []server.Starter) {
-		for _, start := range slices.Insert(list, 0, new(bell).start, replacing) {
-			edited = append(edited, func(env *words.Environment) (feature.Parts, error) {
-				p, err := start(env)
-				withheld, p.Routes = append(withheld, p.Routes...), nil
-				return p, err
-			})
-		}
-		return edited
-	}
-	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.EditFeatures(withholdRoutes) }})
+	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.BeforeFeature(withholdRoutes) }})
 	var replaced []string
 	for _, r := range withheld {
 		method, path, found := strings.Cut(r.Pattern, " ")
@@ -218,11 +220,11 @@ func TestFeatureRoutesReplaceNoOtherRoute(t *testing.T) {
 
 func TestPanicInTheFindingsOfAFeature(t *testing.T) {
 	t.Parallel()
-	panics := func(*words.Environment) (feature.Parts, error) {
-		return feature.Parts{Findings: func() []feature.Finding { panic("/secret") }}, nil
+	panics := func(*feature.Env) feature.Parts {
+		return feature.Parts{Findings: func() []feature.Finding { panic("/secret") }}
 	}
 	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) {
-		o.EditFeatures(func(list []server.Starter) []server.Starter { return slices.Insert(list, 0, panics) })
+		o.BeforeFeature(startFirst(panics))
 	}})
 	servertest.Await(t, "the status names the feature", func() error {
 		body := e.Members[0].HTTP(http.MethodGet, "/status", "").Body
@@ -233,32 +235,29 @@ func TestPanicInTheFindingsOfAFeature(t *testing.T) {
 	})
 }
 
-// featureTrace records the start and stop of the markers that it inserts before, between and after the features of a list.
+// featureTrace records the start and stop of the markers that it inserts before each feature.
 type featureTrace struct {
 	started, stopped []int
 	atStop           func() // may be nil
 }
 
-func (f *featureTrace) insert(list []server.Starter) []server.Starter {
-	for i := len(list); i >= 0; i-- {
-		list = slices.Insert(list, i, func(*words.Environment) (feature.Parts, error) {
-			f.started = append(f.started, i)
-			return feature.Parts{Stop: func() {
-				if f.stopped = append(f.stopped, i); f.atStop != nil {
-					f.atStop()
-				}
-			}}, nil
-		})
-	}
-	return list
+func (f *featureTrace) insert(_ *feature.Env, set *feature.Set, _ *feature.Parts) {
+	i := len(f.started)
+	f.started = append(f.started, i)
+	set.Add(feature.Parts{Stop: func() {
+		f.stopped = append(f.stopped, i)
+		if f.atStop != nil {
+			f.atStop()
+		}
+	}})
 }
 
-func (f *featureTrace) check(t *testing.T, markers int) {
+func (f *featureTrace) check(t *testing.T) {
 	t.Helper()
 	reversed := slices.Clone(f.stopped)
 	slices.Reverse(reversed)
-	if len(f.started) != markers || !slices.IsSorted(f.started) || !slices.Equal(f.started, reversed) {
-		t.Errorf("started %v and stopped %v, want %d markers in order and then in reverse order", f.started, f.stopped, markers)
+	if len(f.started) == 0 || !slices.Equal(f.started, reversed) {
+		t.Errorf("started %v and stopped %v, want the reverse order", f.started, f.stopped)
 	}
 }
 
@@ -267,9 +266,14 @@ func TestOrderOfFeatures(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
 	traces := map[int]*featureTrace{}
-	e := startWithFeatures(t, func(n int, list []server.Starter) []server.Starter {
-		traces[n] = &featureTrace{}
-		return slices.Insert(traces[n].insert(list), 0, new(bell).start)
+	e := startWithFeatures(t, func(n int) featureHook {
+		trace := &featureTrace{}
+		traces[n] = trace
+		addBell := startFirst(new(bell).start)
+		return func(env *feature.Env, set *feature.Set, p *feature.Parts) {
+			addBell(env, set, p)
+			trace.insert(env, set, p)
+		}
 	})
 	m := e.Leader()
 	s := m.Server()
@@ -287,7 +291,7 @@ func TestOrderOfFeatures(t *testing.T) {
 	}
 	m.Stop()
 	s.Stop()
-	traces[m.ID].check(t, s.FeatureCount()+1)
+	traces[m.ID].check(t)
 	want := []string{"leader=true admin=true clients=true", "leader=false admin=true clients=true", "leader=false admin=false clients=true"}
 	if got := slices.Compact(states); !slices.Equal(got, want) {
 		t.Errorf("the states were %q, want %q", got, want)
@@ -296,14 +300,22 @@ func TestOrderOfFeatures(t *testing.T) {
 
 func TestFailedStartOfFeature(t *testing.T) {
 	t.Parallel()
-	conf, _, err := config.Load("", nil, map[string]string{
-		"dataDir": "data", "clientPortAddress": "127.0.0.1", "clientPort": "0", "admin.serverPort": "0",
-	})
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := server.Options{Config: conf, FS: disk.NewMemFS()}
-	create := func() *server.Server {
+	defer taken.Close()
+	fsys := disk.NewMemFS() // each start needs the lock that the previous one held
+	create := func(change func(*config.Config), hook featureHook) *server.Server {
+		conf, _, err := config.Load("", nil, map[string]string{
+			"dataDir": "data", "clientPortAddress": "127.0.0.1", "clientPort": "0", "admin.serverPort": "0", "backup.dir": "/backups",
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		change(conf)
+		o := server.Options{Config: conf, FS: fsys}
+		o.BeforeFeature(hook)
 		s, err := server.New(o)
 		if err != nil {
 			t.Fatal(err)
@@ -311,35 +323,21 @@ func TestFailedStartOfFeature(t *testing.T) {
 		t.Cleanup(s.Stop)
 		return s
 	}
-	unstarted := create()
-	unstarted.Stop()
-	fail := func(want string, position int, start server.Starter) {
+	unchanged := func(*config.Config) {}
+	create(unchanged, nil).Stop()
+	for key, change := range map[string]func(*config.Config){
+		"backup.every":     func(c *config.Config) { c.Backup.Every = "never" },
+		"admin.serverPort": func(c *config.Config) { c.Admin.Port = taken.Addr().(*net.TCPAddr).Port },
+	} {
 		var trace featureTrace
-		o.EditFeatures(func(list []server.Starter) []server.Starter {
-			return slices.Insert(trace.insert(list), 2*position+1, start)
-		})
-		s := create()
-		if err := s.Start(); err == nil || !strings.Contains(err.Error(), want) { // each start needs the lock that the previous one held
-			t.Fatalf("position %d: Start returned %v, want %q", position, err, want)
+		s := create(change, trace.insert)
+		if err := s.Start(); err == nil || !strings.Contains(err.Error(), key) {
+			t.Fatalf("Start returned %v, want an error about %s", err, key)
 		}
 		s.Stop()
-		trace.check(t, position+1)
+		trace.check(t)
 	}
-	end := unstarted.FeatureCount()
-	for position := range end + 1 {
-		fail("broken", position, func(*words.Environment) (feature.Parts, error) {
-			return feature.Parts{Stop: func() { t.Error("a feature that did not start was stopped") }}, errors.New("broken")
-		})
-	}
-	fail("set Need", 0, func(*words.Environment) (feature.Parts, error) {
-		return feature.Parts{Routes: []feature.Route{{Pattern: "GET /open", Handler: http.NotFound}}}, nil
-	})
-	var late bell
-	if fail("must precede the admin server", end, late.start); late.running.Load() != 0 {
-		t.Error("the rejected feature is still running")
-	}
-	o.EditFeatures(nil)
-	if err := create().Start(); err != nil {
+	if err := create(unchanged, nil).Start(); err != nil {
 		t.Errorf("start after the failures: %v", err)
 	}
 }

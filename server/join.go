@@ -91,7 +91,7 @@ func (s *Server) startCalls() (stop func()) {
 
 // findAndRemember finds the ensemble, stores it, and returns the contents of the "joined" file.
 func findAndRemember(ctx context.Context, o Options) ([]byte, error) {
-	if err := checkDataVolume(o); err != nil {
+	if err := join.CheckDataVolume(o.FS, o.Config); err != nil {
 		return nil, err
 	}
 	s, c, err := newCandidate(o)

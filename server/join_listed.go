@@ -51,3 +51,26 @@ func (s *Server) joinObstacle() string {
 	}
 	return ""
 }
+
+// ownMember returns this server's membership entry. It prefers the stored membership to the configuration, because the other members
+// may be unable to reach the configured address. A removed server takes its address from the list of former members. The result known
+// is false if no entry is found.
+func (s *Server) ownMember() (m messages.Member, known bool) {
+	id := messages.ServerID(s.config.Ensemble.MyID)
+	kept, _, err := s.store.Membership()
+	if err != nil {
+		kept = persistence.Memberships{}
+	}
+	if m, member := kept.Current.Member(id); member {
+		return m, true
+	}
+	if m, member := s.config.Ensemble.Self(); member {
+		return m, true
+	}
+	former, known := kept.Former.Member(id)
+	if known {
+		m = s.ownLine(s.client)
+		m.Addresses = former.Addresses[:1]
+	}
+	return m, known
+}

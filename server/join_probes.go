@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // serveEarlyProbes reports on the admin port that this process is alive but not ready while it waits for its ensemble or reads
@@ -36,7 +37,7 @@ func (s *Server) serveEarlyProbes(state string, reason func() string) (stop func
 		_, _ = io.WriteString(w, text+"\n")
 	})
 	h := &http.Server{
-		Handler: admin.OnlyKnownNames(c, l.Addr().String(), l.Addr(), handler), ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,
+		Handler: access.OnlyKnownNames(c, l.Addr().String(), l.Addr(), handler), ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,
 	}
 	accepted, err := admin.SecureLikeAdminPort(s.config, h, l)
 	if err != nil {

@@ -18,9 +18,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/join"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -57,7 +57,7 @@ func (j *joiner) joinAddress() string {
 	return parts[0] + ":" + parts[2]
 }
 
-func (j *joiner) env() *words.Environment { return j.Server().Env() }
+func (j *joiner) env() *feature.Env { return j.Server().Env() }
 
 // options stores the hosts to join in the server's zoo.cfg, and returns the options for a call of Join.
 func (j *joiner) options(hosts ...string) server.Options {

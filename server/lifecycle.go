@@ -7,7 +7,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // stopPatience is how long Stop waits for one part. A part that takes longer is left behind: what it holds isn't
@@ -22,9 +21,7 @@ func (s *Server) Stop() {
 }
 
 func (s *Server) stop() {
-	if s.stopFeatures != nil {
-		s.stopFeatures()
-	}
+	s.features.Stop()
 	s.closeStageSessions()
 	s.stopActor(s.loopbackListener)
 	s.stopActor(s.listener)
@@ -36,9 +33,7 @@ func (s *Server) stop() {
 	s.stopActor(s.diskMonitor)
 	s.ports.close()
 	s.stopActor(s.commands)
-	if s.env != nil {
-		feature.Finish(&s.env.Features)
-	}
+	s.features.Finish()
 	if s.stopLoops != nil {
 		s.stopLoops()
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/history"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -27,7 +26,7 @@ const bucketDir = buckettest.URL + "/troupe"
 func newBucketSchedule(t *testing.T, keep int) *scheduled {
 	t.Helper()
 	s := newScheduled(t, config.Schedule{}, config.Retention{})
-	s.Schedule = backups.NewSchedule(s.env, bucketDir, config.Schedule{Interval: time.Hour}, config.Retention{Count: keep})
+	s.Schedule = s.env.newSchedule(bucketDir, config.Schedule{Interval: time.Hour}, config.Retention{Count: keep})
 	return s
 }
 
@@ -54,7 +53,7 @@ func (s *scheduled) finishSegment() {
 
 func (s *scheduled) wantFinding(text string) {
 	s.Helper()
-	if found := backups.Findings(s.env, s.Schedule); len(found) != 1 || !found[0].Degraded || !strings.Contains(found[0].Text, text) {
+	if found := s.Schedule.Findings(); len(found) != 1 || !found[0].Degraded || !strings.Contains(found[0].Text, text) {
 		s.Errorf("the findings are %+v, want one with %q", found, text)
 	}
 }
@@ -195,7 +194,7 @@ func TestBucketOutage(t *testing.T) {
 	if err != nil || state.Tree.LastZxid() != view.LastZxid() || len(keysWith(store, disk.TempSuffix)) > 0 {
 		t.Errorf("after the outage: %v; the bucket has %v", err, keysWith(store, ""))
 	}
-	if found := backups.Findings(s.env, s.Schedule); found != nil {
+	if found := s.Schedule.Findings(); found != nil {
 		t.Errorf("after the outage: %+v", found)
 	}
 }
@@ -257,7 +256,7 @@ func TestGapWithoutFailure(t *testing.T) {
 	store := buckettest.Start(t)
 	s := newBucketSchedule(t, 5)
 	restart := func() {
-		s.Schedule = backups.NewSchedule(s.env, bucketDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 5})
+		s.Schedule = s.env.newSchedule(bucketDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 5})
 	}
 	fill := func() {
 		for range 6 {
@@ -345,7 +344,7 @@ func TestLocalDirectoryNamedLikeBucket(t *testing.T) {
 	t.Parallel()
 	const dir = "./s3:/bucket/prefix"
 	s := newScheduled(t, config.Schedule{}, config.Retention{})
-	s.Schedule = backups.NewSchedule(s.env, dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 2})
+	s.Schedule = s.env.newSchedule(dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 2})
 	s.checkAfter(0)
 	s.finishSegment()
 	s.checkAfter(0)

@@ -27,7 +27,6 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -140,7 +139,7 @@ func testDamage(s *scheduled, dir string, keys *encryption.Keys, kind string, st
 	s.verifyAll()
 	s.verifyAll()
 	disktest.Must(s.T, s.newest(dir, keys))
-	if found := backups.Findings(s.env, s.Schedule); found != nil || bytes.Equal(s.stored(dir)[name], damaged) {
+	if found := s.Schedule.Findings(); found != nil || bytes.Equal(s.stored(dir)[name], damaged) {
 		s.Errorf("%s is not replaced: %+v", name, found)
 	}
 	want, exact := map[string]int{"backup": 1, "current segment": 1, "finished segment": 1, "purged segment": 2}[kind]
@@ -252,7 +251,7 @@ func TestShutdownArchivesTheLastWrites(t *testing.T) {
 			checks := &roleChecks[leader.ID-1]
 			before := checks.Load()
 			servertest.Eventually(t, "the schedule notices the role", func() bool { return checks.Load() > before+1 })
-			backups.NewSchedule(env, backupDir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 3}).Check(t.Context())
+			backupEnvOf(leader).newSchedule(backupDir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 3}).Check(t.Context())
 			_, err := leader.Connect().Create(t.Context(), "/last", nil, client.Persistent)
 			disktest.Must(t, err)
 			if order == "the leader last" {

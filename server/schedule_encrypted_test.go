@@ -24,7 +24,6 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/backup"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 )
 
 // keyRings returns two unrelated key files, and one that has the second key before the first.
@@ -211,7 +210,7 @@ func TestLongWaitForAnExtraBackupIsReported(t *testing.T) {
 	s.checkAfter(3 * time.Minute)
 	s.wantFinding("the log has not been archived for 3m")
 	s.checkAfter(5 * time.Minute)
-	if found := backups.Findings(s.env, s.Schedule); found != nil {
+	if found := s.Schedule.Findings(); found != nil {
 		t.Errorf("after the extra backup: %+v", found)
 	}
 }

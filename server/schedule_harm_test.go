@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/backup"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
+	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -30,7 +30,8 @@ func newOnSmallDisk(t *testing.T, capacity int64) (*scheduled, *disk.MemFS) {
 	memory.Capacity = capacity
 	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disktest.NewFaultFS(memory)}
 	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock }})
-	s.client, s.env = e.Connect(), e.Members[0].Server().Env()
+	s.client = e.Connect()
+	s.env = backupEnvOf(e.Members[0])
 	return s, memory
 }
 
@@ -58,7 +59,7 @@ func TestArchivedLogIsReclaimable(t *testing.T) {
 func TestArchiveGivesWayToWrites(t *testing.T) {
 	slowtest.Mark(t)
 	s, memory := newOnSmallDisk(t, 32<<20)
-	s.Schedule = backups.NewSchedule(s.env, backupDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 3})
+	s.Schedule = s.env.newSchedule(backupDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 3})
 	s.write()
 	s.checkAfter(0)
 	first := s.files()[0].Path
@@ -242,7 +243,7 @@ func TestExtraBackupAfterARestart(t *testing.T) {
 	s.checkAfter(time.Hour)
 	s.purgeUncopiedLog()
 	s.checkAfter(time.Second)
-	s.Schedule = backups.NewSchedule(s.env, backupDir, daily, keep)
+	s.Schedule = s.env.newSchedule(backupDir, daily, keep)
 	s.checkAfter(time.Second)
 	_, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir}, archive.Latest(), nil)
 	disktest.Must(t, err)
@@ -491,15 +492,17 @@ func TestOldEnsembleIsNotToldToRestore(t *testing.T) {
 	_, err := old.Connect().Create(t.Context(), "/app", nil, client.Persistent)
 	disktest.Must(t, err)
 	clock.pass(2 * time.Hour)
-	err = saveManually(t, servertest.Standalone(t).Server().Env().Backups, disk.OSFS{}, dir+"/neighbor"+archive.Suffix)
+	err = saveManually(t, servertest.Standalone(t).Server().Backups(), disk.OSFS{}, dir+"/neighbor"+archive.Suffix)
 	disktest.Must(t, err)
 	env := *old.Members[0].Server().Env()
 	settings := *env.Config
 	settings.Backup.Dir, env.Config = dir, &settings
-	parts, err := backups.StartSchedule(&env)
+	env.Members = members.New(members.Options{})
+	service := backup.New(&env, nil)
+	parts, err := service.StartSchedule()
 	disktest.Must(t, err)
 	defer parts.Stop()
-	servertest.Eventually(t, "the first backup", func() bool { _, ok := env.LastBackup(); return ok })
+	servertest.Eventually(t, "the first backup", func() bool { _, ok := service.Schedule.Last(); return ok })
 	if found := parts.Findings(); len(found) != 0 {
 		t.Errorf("the findings are %+v", found)
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/backup"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 )
 
 // hungShare is a file system on which reading backupDir blocks until resume is closed.
@@ -43,7 +42,7 @@ func TestHungBackupDirectoryIsReported(t *testing.T) {
 	}()
 	<-entered
 	s.clock.pass(2 * time.Minute)
-	if found := backups.Findings(s.env, schedule); len(found) != 1 || !strings.Contains(found[0].Text, backupDir+" has not finished") {
+	if found := schedule.Findings(); len(found) != 1 || !strings.Contains(found[0].Text, backupDir+" has not finished") {
 		t.Errorf("while the directory hangs: %+v", found)
 	}
 	close(share.resume)

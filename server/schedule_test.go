@@ -15,11 +15,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/backup"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -40,9 +40,25 @@ type scheduled struct {
 	*backup.Schedule
 	clock  *wallClock
 	client *client.Client
-	env    *words.Environment
+	env    backupEnv
 	disk   *disktest.FaultFS
 	n      int
+}
+
+// backupEnv is a server's environment with the services that the tests of schedules use.
+type backupEnv struct {
+	*feature.Env
+	Backups  *backup.Service
+	Restores *restore.Service
+}
+
+func backupEnvOf(m *servertest.Member) backupEnv {
+	s := m.Server()
+	return backupEnv{s.Env(), s.Backups(), s.Restores()}
+}
+
+func (e backupEnv) newSchedule(dir string, every config.Schedule, keep config.Retention) *backup.Schedule {
+	return backup.NewSchedule(e.Backups, backup.ScheduleOptionsOf(e.Env, e.Backups.Keys, dir, every, keep))
 }
 
 const backupDir = "/backups"
@@ -53,8 +69,9 @@ func newScheduled(t *testing.T, every config.Schedule, keep config.Retention) *s
 	e := servertest.Start(t, servertest.Options{
 		Panics: true, Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock },
 	})
-	s.client, s.env = e.Connect(), e.Members[0].Server().Env()
-	s.Schedule = backups.NewSchedule(s.env, backupDir, every, keep)
+	s.client = e.Connect()
+	s.env = backupEnvOf(e.Members[0])
+	s.Schedule = s.env.newSchedule(backupDir, every, keep)
 	return s
 }
 

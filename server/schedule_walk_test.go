@@ -17,10 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/backup"
-	"github.com/troupekeeper/troupe/server/feature/backup/backups"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -92,7 +90,7 @@ func newArchiveWalk(t *testing.T, storage archiveStorage) *archiveWalk {
 	return w
 }
 
-func (w *archiveWalk) env() *words.Environment { return w.leader.Server().Env() }
+func (w *archiveWalk) env() backupEnv { return backupEnvOf(w.leader) }
 
 func (w *archiveWalk) now() time.Time { return time.UnixMilli(w.clock.WallMs()) }
 
@@ -105,8 +103,8 @@ func (w *archiveWalk) failf(format string, args ...any) {
 func (w *archiveWalk) newSchedule(m *servertest.Member) {
 	env := *m.Server().Env()
 	env.FS = unreliableShare{w.memory, w.outage}
-	env.BackupKeys = w.keys
-	w.schedules[m] = backups.NewSchedule(&env, w.dir(m), config.Schedule{Interval: 1000 * time.Hour}, config.Retention{Count: 3})
+	o := backup.ScheduleOptionsOf(&env, w.keys, w.dir(m), config.Schedule{Interval: 1000 * time.Hour}, config.Retention{Count: 3})
+	w.schedules[m] = backup.NewSchedule(m.Server().Backups(), o)
 }
 
 func (w *archiveWalk) awaitLeader() {
@@ -163,7 +161,7 @@ func (w *archiveWalk) wantRestorable() {
 		if err == nil {
 			break
 		}
-		if (wait > time.Minute || schedule.Problem() != nil) && len(backups.Findings(w.env(), schedule)) == 0 {
+		if (wait > time.Minute || schedule.Problem() != nil) && len(schedule.Findings()) == 0 {
 			w.failf("no finding reports that %v", err)
 		}
 	}
@@ -189,7 +187,7 @@ func (w *archiveWalk) wantRestorable() {
 
 func (w *archiveWalk) wantOutageReported() {
 	w.check(2 * time.Minute)
-	if found := backups.Findings(w.env(), w.schedules[w.leader]); len(found) != 1 || !found[0].Degraded ||
+	if found := w.schedules[w.leader].Findings(); len(found) != 1 || !found[0].Degraded ||
 		!strings.Contains(found[0].Text, errOutage.Error()) {
 		w.failf("during the outage, the findings are %+v", found)
 	}

@@ -29,9 +29,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup/archive"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/feature/clients"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/internal/loopback"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/process"
@@ -71,28 +73,31 @@ type Options struct {
 
 	moved []messages.Member // set by Join; see cluster.Options.Moved
 
-	editFeatures func([]starter) []starter // lets tests change the list of features; may be nil
-	dispatchers  engine.Dispatchers        // lets tests run the actors; nil means the server's own loops
+	beforeFeature func(*feature.Env, *feature.Set, *feature.Parts) // lets tests edit and add features; may be nil
+	dispatchers   engine.Dispatchers                               // lets tests run the actors; nil means the server's own loops
 }
 
 // Server is one Troupe server. New makes it, Start lets it serve, Stop ends it.
 type Server struct {
-	o            Options
-	config       *config.Config
-	log          zerolog.Logger
-	logLevel     *engine.LogLevel // nil unless Options.ownsLog is set
-	runtime      *engine.Runtime
-	options      stage.Options
-	store        *persistence.Store
-	client       *clientPorts
-	ports        quorumPorts // of a member of an ensemble
-	following    following
-	admin        *admin.Server
-	view         atomic.Pointer[actors.View]
-	board        *cluster.StatusBoard // what the peer and its roles tell; nil on a server that runs alone
-	members      *members.Calls       // what the members of an ensemble ask each other for operators
-	env          *words.Environment   // what features and commands see of this server
-	stopFeatures func()               // nil unless all features have started
+	o         Options
+	config    *config.Config
+	log       zerolog.Logger
+	logLevel  *engine.LogLevel // nil unless Options.ownsLog is set
+	runtime   *engine.Runtime
+	options   stage.Options
+	store     *persistence.Store
+	client    *clientPorts
+	ports     quorumPorts // of a member of an ensemble
+	following following
+	admin     *admin.Server
+	view      atomic.Pointer[actors.View]
+	board     *cluster.StatusBoard // what the peer and its roles tell; nil on a server that runs alone
+	members   *members.Calls       // what the members of an ensemble ask each other for operators
+	env       *feature.Env         // what features see of this server
+	features  feature.Set
+	clients   *clients.Service
+	backups   *backup.Service
+	restores  *restore.Service
 
 	started time.Time
 	restart *process.Restarter // nil: this server is a part of another program
@@ -139,6 +144,8 @@ func (o Options) complete() Options {
 	}
 	return o
 }
+
+var errNotJoined = errors.New("this server has no ensemble yet: call Join first and pass the options that it returns to New")
 
 // New checks the configuration and makes a server; nothing is opened yet.
 func New(o Options) (*Server, error) {
@@ -225,12 +232,8 @@ func (s *Server) start() (err error) {
 	for _, port := range s.client.all() {
 		port.runtime = s.runtime
 	}
-	features := s.features()
-	if s.o.editFeatures != nil {
-		features = s.o.editFeatures(features)
-	}
 	s.env = s.environment(reg)
-	if s.stopFeatures, err = feature.Start(&s.env.Features, s.env, features); err != nil {
+	if err := s.startFeatures(s.env); err != nil {
 		return err
 	}
 	if s.commands, err = s.runtime.System.Root.SpawnNamed(s.admin.FourLetterWords(), "commands"); err != nil {
@@ -291,40 +294,13 @@ func (s *Server) startRuntime() {
 	custom.SetDialer(s.runtime, s.dialForStage)
 }
 
-// environment is what the commands see of this server.
-func (s *Server) environment(reg *auth.Registry) *words.Environment {
-	env := &words.Environment{
-		Config: s.config, Runtime: s.runtime, View: s.view.Load, ClientAddress: s.ClientAddress,
-		SecureAddress: s.SecureClientAddress, Handshakes: s.client.handshakes.Running,
-		Board:  s.board,
-		Keeper: s.options.Keeper, KeeperFlags: s.options.KeeperFlags,
-		Members: s.members,
-		Auth:    reg, Audit: s.audit,
-		Store:   s.store,
-		FS:      s.o.FS,
-		Connect: s.inside.Connect, ConnectWatcher: s.inside.ConnectWatcher,
-		Build:    words.Build{Version: Version, ZooKeeper: CompatVersion, Commit: Commit(), Text: VersionText(), Module: BuildModule()},
-		Stages:   s.activeStages(),
-		Sizes:    s.store.Sizes,
-		LastSnap: s.store.LastSnapshot,
-		DiskFree: func() (int64, error) { return s.o.FS.Free(s.config.Data.LogDir) },
-		Uptime:   func() time.Duration { return time.Since(s.started) },
-		Zone:     time.Local,
-
-		RecoveryUs:   s.recoveryUs.Load,
-		Certificates: &s.certificates, RecentLog: s.o.RecentLog, RecentWarnings: s.o.warningSource(), Manual: s.o.Manual,
+// environment is what the features see of this server.
+func (s *Server) environment(reg *auth.Registry) *feature.Env {
+	return &feature.Env{
+		Config: s.config, Runtime: s.runtime, View: s.view.Load, Board: s.board, Members: s.members, Auth: reg, Audit: s.audit,
+		Store: s.store, FS: s.o.FS, Connect: s.inside.Connect, ClientAddress: s.ClientAddress, Stages: s.activeStages(),
+		Build: feature.Build{Version: Version, ZooKeeper: CompatVersion, Commit: Commit(), Text: VersionText(), Module: BuildModule()},
 	}
-	if s.config.Data.Dir != s.config.Data.LogDir {
-		env.SnapshotFree = func() (int64, error) { return s.o.FS.Free(s.config.Data.Dir) }
-	}
-	if s.board != nil {
-		env.MoveLeader = s.moveLeader
-		env.TakeOver = s.TakeOver
-	}
-	if s.restart != nil {
-		env.Restart, env.CheckRestart = s.restart.Ask, s.checkRestart
-	}
-	return env
 }
 
 // startRole spawns downstream first: the listener that fills the pipeline, then the role that builds it.

@@ -39,7 +39,7 @@ func (s *Server) ExpireSessions(ctx context.Context, selected func(messages.Sess
 		if !selected(id) {
 			continue
 		}
-		if _, err := s.env.Clients.End(ctx, id); err != nil && !errors.Is(err, clients.ErrNoSession) {
+		if _, err := s.clients.End(ctx, id); err != nil && !errors.Is(err, clients.ErrNoSession) {
 			return fmt.Errorf("expire session %v: %w", id, err)
 		}
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/extensions"
 	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
@@ -220,7 +220,7 @@ func TestANewCodecWithDifferentKeysEncodesNothing(t *testing.T) {
 func TestAServerWithoutATreeRequiresItsCodecs(t *testing.T) {
 	t.Parallel()
 	active, err := config.Default().ActiveStages([]custom.Spec{reversingCodec()})
-	got := extensions.RequiredCodecs(&words.Environment{Stages: active, View: func() *actors.View { return nil }})
+	got := extensions.RequiredCodecs(&feature.Env{Stages: active, View: func() *actors.View { return nil }})
 	if err != nil || !slices.Equal(got, []custom.CodecRecord{{ID: "reverse", Path: "/secret"}}) {
 		t.Errorf("got %v, %v", got, err)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/feature/status"
 )
@@ -46,12 +46,12 @@ const (
 	responded
 )
 
-func (d *deployment) environment(s *server) *words.Environment {
+func (d *deployment) environment(s *server) *feature.Env {
 	l, p, c := s.life, &d.plan, config.Default()
 	c.Session.Tick, c.Ensemble.InitLimit, c.Ensemble.SyncLimit = p.tick, p.initLimit, p.syncLimit
 	c.Ensemble.LeaderServes = !p.leaderRefuses
 	c.Ensemble.ReconfigEnabled = p.reconfig && !s.withoutReconfig
-	env := &words.Environment{Config: c, Runtime: l.rt, View: l.view.Load, Board: l.board, Store: l.store}
+	env := &feature.Env{Config: c, Runtime: l.rt, View: l.view.Load, Board: l.board, Store: l.store}
 	if d.misreport != nil {
 		d.misreport(s, env)
 	}

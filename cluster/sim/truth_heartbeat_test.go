@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/probes"
 )
 
@@ -64,9 +64,9 @@ func (q *asking) heartbeat(l *life, timeout time.Duration, previous *beat, done 
 	check = func() {
 		b.status, b.inSync = l.board.Status(), nil
 		b.status.Learners = slices.DeleteFunc(slices.Clone(b.status.Learners), func(l zab.LearnerStatus) bool { return !awaited(l.ID) })
-		healthy := map[messages.ServerID]words.Condition{}
+		healthy := map[messages.ServerID]feature.Condition{}
 		for _, m := range b.status.Members.Members {
-			healthy[m.ID] = words.Condition{}
+			healthy[m.ID] = feature.Condition{}
 		}
 		standing, err := probes.Judge(b.status, b.askedUs, b.zxid, healthy)
 		if err != nil || b.status.Epoch != first.Epoch {
@@ -94,14 +94,14 @@ func (q *asking) judge(s *server, b *beat, done func(*probes.Standing)) {
 	asked := slices.DeleteFunc(ids(s), func(id messages.ServerID) bool {
 		return id != s.id && !(slices.Contains(b.inSync, id) && slices.Contains(b.status.Members.Voters(), id))
 	})
-	conditions := map[messages.ServerID]words.Condition{}
+	conditions := map[messages.ServerID]feature.Condition{}
 	collected := afterAll(len(asked), func() {
 		standing, _ := probes.Judge(b.status, b.askedUs, b.zxid, conditions) // nil if it fails
 		done(standing)
 	})
-	conditionOf := func(to *server) words.Condition { return q.environment(to).Condition() }
+	conditionOf := func(to *server) feature.Condition { return q.environment(to).Condition() }
 	for _, id := range asked {
-		fetch(q, s, id, smallCall, conditionTimeout, true, conditionOf, func(c words.Condition, o outcome) {
+		fetch(q, s, id, smallCall, conditionTimeout, true, conditionOf, func(c feature.Condition, o outcome) {
 			if o == responded {
 				conditions[id] = c
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // brokenStatus has bugs in the facts that a server reports about itself. Each comes with a fault that exposes it.
@@ -19,7 +19,7 @@ var brokenStatus = []struct {
 	voters    int
 	reason    string                      // part of the checker's report
 	fault     func(w *World, s []*server) // the first server is the leader
-	misreport func() func(*server, *words.Environment)
+	misreport func() func(*server, *feature.Env)
 }{
 	{"a stalled disk is not reported", 1, "no write", hangLeader, hideStalls},
 	{"a lost election link is not reported", 3, "but no write has committed", cutFollowers, hideLostLinks},
@@ -51,7 +51,7 @@ func newCalmWorld(voters int) *World {
 }
 
 // runHeldFault checks the status of a healthy ensemble, injects one fault, and checks the status again, with a stop of the leader.
-func runHeldFault(voters int, fault func(*World, []*server), misreport func(*server, *words.Environment)) *World {
+func runHeldFault(voters int, fault func(*World, []*server), misreport func(*server, *feature.Env)) *World {
 	w := newCalmWorld(voters)
 	d := &deployment{World: w, wait: w.pass, misreport: misreport}
 	d.check(guarantees.StatusOptions{Detection: w.statusDetection(), Healthy: true})
@@ -73,14 +73,14 @@ func isolateLeader(w *World, s []*server) {
 	w.net.Partition([]string{s[0].name}, []string{s[1].name, s[2].name})
 }
 
-func hideStalls() func(*server, *words.Environment) {
-	return func(_ *server, env *words.Environment) {
+func hideStalls() func(*server, *feature.Env) {
+	return func(_ *server, env *feature.Env) {
 		env.Runtime = &engine.Runtime{World: env.Runtime.World, Metrics: env.Runtime.Metrics}
 	}
 }
 
-func hideLostLinks() func(*server, *words.Environment) {
-	return func(_ *server, env *words.Environment) {
+func hideLostLinks() func(*server, *feature.Env) {
+	return func(_ *server, env *feature.Env) {
 		now := env.Board.Status()
 		env.Board = &cluster.StatusBoard{}
 		env.Board.PutPeer(now.PeerStatus)
@@ -92,9 +92,9 @@ func hideLostLinks() func(*server, *words.Environment) {
 	}
 }
 
-func keepLastView() func(*server, *words.Environment) {
+func keepLastView() func(*server, *feature.Env) {
 	last := map[*server]*actors.View{}
-	return func(s *server, env *words.Environment) {
+	return func(s *server, env *feature.Env) {
 		if view := env.View(); view != nil {
 			last[s] = view
 		}

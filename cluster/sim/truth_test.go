@@ -7,7 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/feature/status"
 )
@@ -68,7 +68,7 @@ const refusalMemory = 20 * time.Second
 type deployment struct {
 	*World
 	wait      func(time.Duration)
-	misreport func(*server, *words.Environment) // plants a bug; may be nil
+	misreport func(*server, *feature.Env) // plants a bug; may be nil
 	writers   []*probeWriter
 	skipped   time.Duration
 }
@@ -169,7 +169,7 @@ func (d *deployment) Probe(wait time.Duration) (servers []int) {
 }
 
 func (d *deployment) ready(s *server) bool {
-	return s.up() && !probes.Failed(probes.New(d.environment(s)).Ready())
+	return s.up() && !probes.Failed(probes.New(d.environment(s), probes.Controls{}).Ready())
 }
 
 func (d *deployment) Ask() (answers []guarantees.Answer) {

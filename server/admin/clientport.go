@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
@@ -34,7 +35,7 @@ func (a *Server) ServeClientPort() func(net.Conn, []messages.Identity) bool {
 	c := a.env.Config.Admin
 	queue := &connQueue{conns: make(chan net.Conn, operatorBacklog)}
 	p := &httpPort{listener: queue, done: make(chan struct{}), http: &http.Server{
-		Handler:  limitBodyTime(maxBodyLag, atDefaultCommandURL(c.CommandURL, a.served)),
+		Handler:  feature.LimitBodyTime(feature.MaxBodyLag, atDefaultCommandURL(c.CommandURL, a.served)),
 		ErrorLog: log.New(httpErrors{a}, "", 0), ConnState: a.operators.changed,
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			return access.WithClientPort(rememberConn(ctx, conn), conn.(*operatorConn).ids)

@@ -17,7 +17,7 @@ import (
 func TestOnlyARoleProtectsAnOperatorConnection(t *testing.T) {
 	env := idleEnvironment(t)
 	env.Config.Admin.Enabled, env.Config.AdminAccess.Viewers = false, []string{"digest:vera:hash"}
-	a, err := Start(env, nil)
+	a, err := start(env)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestOnlyARoleProtectsAnOperatorConnection(t *testing.T) {
 }
 
 func TestMissingBodyEndsTheConnection(t *testing.T) {
-	s := httptest.NewServer(limitBodyTime(time.Millisecond, http.NotFoundHandler()))
+	s := httptest.NewServer(feature.LimitBodyTime(time.Millisecond, http.NotFoundHandler()))
 	defer s.Close()
 	c, err := net.Dial("tcp", s.Listener.Addr().String())
 	if err != nil {

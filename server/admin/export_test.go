@@ -34,3 +34,6 @@ func (a *Server) WithoutHandlers() (patterns map[string]bool, admitted func(acce
 		return passed
 	}
 }
+
+// MetricsAddress returns the address of the first metrics port.
+func (a *Server) MetricsAddress() string { return a.ports[1].listener.Addr().String() }

@@ -13,7 +13,7 @@ import (
 func wordProps(env *words.Environment, server *Server) *actor.Props {
 	running := make(chan struct{}, maxKeeperWords)
 	return env.Runtime.PinnedProps("commands", func() actor.Actor {
-		return &wordActor{env: env, server: server, running: running, log: env.Runtime.Log.With().Str("component", "commands").Logger()}
+		return &wordActor{env: env, server: server, running: running, log: env.Log("commands")}
 	})
 }
 

@@ -1,84 +1,18 @@
 package admin
 
 import (
-	"encoding/json"
-	"fmt"
-	"net"
 	"net/http"
-	"net/netip"
-	"slices"
 	"strings"
-
-	"github.com/troupekeeper/troupe/messages/text"
-	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // A port without a login trusts callers because of where they are: on this machine, or in this network. However, a browser in such a
-// place runs pages from anywhere and could give outsiders access. Two rules prevent that:
+// place runs pages from anywhere and could give outsiders access. Two rules prevent that, of which package access has the first:
 //
 //   - To read a response, a page must have the same origin as the server. A malicious page can achieve this by making its own host name
 //     resolve to 127.0.0.1 after it has loaded (DNS rebinding). Only the Host header reveals this attack, so a loopback port accepts
 //     only loopback names and configured names in that header. On other ports, the console and the local owner's rights need a safe name.
 //   - A page can change the server's state without reading the response. State-changing requests from a page of another origin are
 //     therefore refused, on all addresses.
-
-// OnlyKnownNames restricts a loopback port to requests whose Host is a loopback name or a configured name. A port on any other address
-// accepts every name.
-func OnlyKnownNames(c config.Admin, address string, listener net.Addr, next http.Handler) http.Handler {
-	if tcp, ok := listener.(*net.TCPAddr); !ok || !tcp.IP.IsLoopback() {
-		return next
-	}
-	known := append([]string{address}, c.AllowedHosts...)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if name := hostName(r.Host); name != "" && !config.IsLoopback(name) && !isKnown(name, known) {
-			http.Error(w, fmt.Sprintf("this loopback port accepts the host name localhost, but not %q (protection against DNS rebinding). If the "+
-				"name is correct, add it to admin.allowedHosts", name),
-				http.StatusMisdirectedRequest)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-func isKnown(name string, known []string) bool {
-	return slices.Contains(known, "*") || slices.ContainsFunc(known, func(k string) bool { return hostName(k) == name })
-}
-
-// safeHosts returns a function that reports whether a Host header is a name that a malicious page cannot control.
-func safeHosts(c config.Admin, machine string) func(host string) bool {
-	short, _, _ := strings.Cut(machine, ".")
-	known := append([]string{machine, short, c.Address}, c.AllowedHosts...)
-	return func(host string) bool {
-		name := hostName(host)
-		_, err := netip.ParseAddr(name)
-		return err == nil || name == "" || config.IsLoopback(name) || isKnown(name, known)
-	}
-}
-
-// onlySafeNames protects routes that need no login against DNS rebinding on non-loopback ports. In that attack, a malicious page makes
-// its own host name resolve to this server, so the browser treats the page as same-origin. The Host header must therefore be an IP
-// address, the machine's name or a configured name. The check is unnecessary if a login is required, because the malicious page has no
-// credentials.
-func onlySafeNames(c config.Admin, machine string, next http.HandlerFunc) http.HandlerFunc {
-	safe := safeHosts(c, machine)
-	return func(w http.ResponseWriter, r *http.Request) {
-		if safe(r.Host) || access.AtClientPort(r) { // browsers cannot reach the client port
-			next(w, r)
-			return
-		}
-		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(http.StatusMisdirectedRequest)
-		_ = json.NewEncoder(w).Encode(map[string]string{"error": fmt.Sprintf("the console does not accept the host name %q (protection against "+
-			"DNS rebinding). Use the server's IP address, add the name to admin.allowedHosts, or set admin.auth=true", hostName(r.Host))})
-	}
-}
-
-// hostName normalizes a Host header for comparison and removes its port. An HTTP/1.0 client may omit the header.
-func hostName(host string) string {
-	host = strings.TrimSuffix(strings.TrimPrefix(text.Host(host), "["), "]")
-	return strings.ToLower(strings.TrimSuffix(host, "."))
-}
 
 // proxyHint explains why a page of this server can appear to have another origin.
 const proxyHint = ". A proxy must pass on the browser's Host header, including its port"

@@ -8,6 +8,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // TestNamesOnLoopback checks that a page that reaches a loopback port through DNS rebinding cannot read any route.
@@ -15,7 +17,7 @@ func TestNamesOnLoopback(t *testing.T) {
 	env := idleEnvironment(t)
 	env.Config.Admin.AllowedHosts = []string{"Admin.Example"}
 	env.Config.Metrics.Enabled, env.Config.Metrics.Host, env.Config.Metrics.Port = true, "127.0.0.1", 0
-	a, err := Start(env, nil)
+	a, err := start(env)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +74,7 @@ func TestNamesOnLoopback(t *testing.T) {
 func TestNamesElsewhere(t *testing.T) {
 	next := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	for _, ip := range []string{"0.0.0.0", "::", "10.0.0.1"} {
-		h := OnlyKnownNames(idleEnvironment(t).Config.Admin, "", &net.TCPAddr{IP: net.ParseIP(ip)}, next)
+		h := access.OnlyKnownNames(idleEnvironment(t).Config.Admin, "", &net.TCPAddr{IP: net.ParseIP(ip)}, next)
 		w := httptest.NewRecorder()
 		if h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://zk1.example:8080/metrics", nil)); w.Code != http.StatusTeapot {
 			t.Errorf("on %s: %d", ip, w.Code)
@@ -84,7 +86,7 @@ func TestNamesElsewhere(t *testing.T) {
 // operator and curl can.
 func TestCrossOrigin(t *testing.T) {
 	env := idleEnvironment(t)
-	commands := &httpCommands{env: env, base: "/commands"}
+	commands := newHTTPCommands(env)
 	browser := "Mozilla/5.0 (X11; Linux x86_64)"
 	for _, c := range []struct {
 		from    string
@@ -128,9 +130,9 @@ func TestCrossOrigin(t *testing.T) {
 func TestSafeNames(t *testing.T) {
 	env := idleEnvironment(t)
 	answer := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }
-	h := onlySafeNames(env.Config.Admin, "zk1.example.org", answer)
+	h := access.OnlySafeNames(env.Config.Admin, "zk1.example.org", answer)
 	env.Config.Admin.AllowedHosts = []string{"console.example"}
-	behind := onlySafeNames(env.Config.Admin, "", answer)
+	behind := access.OnlySafeNames(env.Config.Admin, "", answer)
 	for _, c := range []struct {
 		host string
 		h    http.HandlerFunc

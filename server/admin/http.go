@@ -16,56 +16,48 @@ import (
 
 // httpCommands is the front end of the commands over HTTP.
 type httpCommands struct {
-	env     *words.Environment
-	base    string // path of the list, without a slash at its end
-	log     zerolog.Logger
-	streams map[string]http.HandlerFunc // commands whose answer isn't a JSON document
+	env  *words.Environment
+	base string // path of the list, without a slash at its end
+	log  zerolog.Logger
 
-	watchLists slots
+	watchLists          feature.Slots
+	snapshots, restores rateLimiter
 }
 
-// allow answers a request of another method than those given, and tells whether it did not have to.
-func allow(w http.ResponseWriter, r *http.Request, methods ...string) bool {
-	if slices.Contains(methods, r.Method) {
-		return true
-	}
-	w.Header().Set("Allow", strings.Join(methods, ", "))
-	http.Error(w, "method "+r.Method+" is not allowed here", http.StatusMethodNotAllowed)
-	return false
+func newHTTPCommands(env *words.Environment) *httpCommands {
+	base := "/" + strings.Trim(env.Config.Admin.CommandURL, "/")
+	return &httpCommands{env: env, base: base, log: env.Log("admin"), watchLists: feature.NewSlots("lists of all watches", 1)}
 }
 
 // command runs one command. As in ZooKeeper, an error is told in the answer's field "error".
 func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	about, _ := words.Find(name)
-	caller := access.CallerOf(r.Context())
-	by := words.Operator{Address: caller.Address, IDs: caller.IDs, Role: caller.Role}
+	c := h.env.NewCall(w, r)
+	defer c.Finish()
+	by := words.Operator{Address: c.Caller.Address, IDs: c.Caller.IDs, Role: c.Caller.Role}
 	methods := []string{http.MethodGet, http.MethodHead}
 	if about.Post {
 		methods = []string{http.MethodPost}
 	}
-	if !allow(w, r, methods...) {
+	if !feature.AllowMethods(w, r, methods...) {
 		return
 	}
 	if (about.Post || about.Changes) && !sameOrigin(w, r) {
 		return
 	}
 	if about.Streams {
-		h.streams[about.Names[0]](w, r)
+		h.transfer(c, about)
 		return
 	}
 	if slices.Contains(about.Names, "wchc") || slices.Contains(about.Names, "wchp") { // these take more memory than the watches themselves
-		if err := h.watchLists.acquire(r.Context()); err != nil {
+		if err := c.Acquire(h.watchLists, feature.MaxQueryLag); err != nil {
 			h.reject(w, r, &access.Rejection{Status: http.StatusServiceUnavailable, Text: err.Error()})
 			return
 		}
-		defer h.watchLists.release()
-		var finish func()
-		w, finish = pacedResponseWithin(w, maxHistoryLag)
-		defer finish()
 	}
 	body, err := words.AnswerJSON(h.env, by, name, r.URL.Query())
-	h.write(w, name, body, err, func() { w.WriteHeader(about.Status(h.env.Config)) })
+	h.write(c.Writer, name, body, err, func() { w.WriteHeader(about.Status(h.env.Config)) })
 }
 
 // reject sends a rejection in the format of a command's response.
@@ -89,7 +81,7 @@ func (h *httpCommands) write(w http.ResponseWriter, name string, body []byte, er
 
 // health answers probes of load balancers and container platforms: 200 while clients are served, 503 otherwise.
 func (h *httpCommands) health(w http.ResponseWriter, r *http.Request) {
-	if !allow(w, r, http.MethodGet, http.MethodHead) {
+	if !feature.AllowMethods(w, r, http.MethodGet, http.MethodHead) {
 		return
 	}
 	w.Header().Set("Cache-Control", "no-store")
@@ -104,7 +96,7 @@ func (h *httpCommands) health(w http.ResponseWriter, r *http.Request) {
 
 // list shows the commands as links with a sentence each.
 func (h *httpCommands) list(w http.ResponseWriter, r *http.Request) {
-	if !allow(w, r, http.MethodGet, http.MethodHead) {
+	if !feature.AllowMethods(w, r, http.MethodGet, http.MethodHead) {
 		return
 	}
 	commands := words.List()
@@ -136,3 +128,8 @@ const (
 </html>
 `
 )
+
+// SlowWrites runs the command slow_writes for a caller that another member may have authorized.
+func (a *Server) SlowWrites(by access.Caller) ([]byte, error) {
+	return words.AnswerJSON(a.env, words.Operator{Address: by.Address, IDs: by.IDs, Role: by.Role}, "slow_writes", nil)
+}

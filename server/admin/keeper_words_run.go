@@ -12,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
-	"github.com/troupekeeper/troupe/server/feature/prefer"
 )
 
 // keeperFlagNames lists the feature flags in the order of their numbers.
@@ -54,7 +53,7 @@ func logInfo(ctx context.Context, a *Server) (string, error) {
 	last := a.env.Tree().Zxid
 	text := fmt.Sprintf("first_log_idx\t%d\nfirst_log_term\t%d\nlast_log_idx\t%d\nlast_log_term\t%d\nlast_committed_log_idx\t%[3]d\n",
 		uint64(first), first.Epoch(), uint64(last), last.Epoch())
-	if leader, err := a.prober.LeaderZxid(ctx); err == nil {
+	if leader, err := a.env.LeaderZxid(ctx); err == nil {
 		leader = max(leader, last) // with followerCommit, this server can know of a commit first
 		text += fmt.Sprintf("leader_committed_log_idx\t%d\ntarget_committed_log_idx\t%[1]d\n", uint64(leader))
 	}
@@ -104,10 +103,10 @@ func createSnapshot(ctx context.Context, a *Server) (string, error) {
 func requestLeadership(ctx context.Context, a *Server) (text string, err error) {
 	s, member := a.env.Ensemble()
 	if member && s.State != messages.Leading {
-		_, err = a.prober.MoveLeader(ctx, s.ID)
+		err = a.env.RequestLeadership(ctx)
 	}
 	if err == nil {
-		a.env.HoldLeader(ctx, s.ID, prefer.AfterMove)
+		a.env.HoldLeader(ctx, s.ID)
 	}
 	return "Sent leadership request to leader.", err
 }
@@ -120,7 +119,7 @@ func yieldLeadership(ctx context.Context, a *Server) (text string, err error) {
 		err = a.env.MoveLeader(ctx, 0)
 		if err == nil {
 			s, _ = a.env.Ensemble()
-			a.env.HoldLeader(ctx, cmp.Or(s.OtherLeader, s.Leader), prefer.AfterMove)
+			a.env.HoldLeader(ctx, cmp.Or(s.OtherLeader, s.Leader))
 		}
 	}
 	return "Sent yield leadership request to leader.", err

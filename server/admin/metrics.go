@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"math"
 	"net/http"
 	"runtime"
@@ -9,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"github.com/prometheus/common/expfmt"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
@@ -23,7 +25,7 @@ const metricsNamespace = feature.Namespace
 
 // newMetricsRegistry makes a registry with everything that this server measures, and with the process and the Go
 // runtime. It is the server's own: two servers in one process don't mix.
-func newMetricsRegistry(env *words.Environment) *prometheus.Registry {
+func newMetricsRegistry(env *words.Environment, features *feature.Set) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	r.MustRegister(
 		collectors.NewGoCollector(),
@@ -32,7 +34,7 @@ func newMetricsRegistry(env *words.Environment) *prometheus.Registry {
 		&zooKeeperCollector{env},
 		&stageMetricsCollector{env.Runtime},
 	)
-	r.MustRegister(feature.MetricsOf(&env.Features)...)
+	r.MustRegister(features.Metrics()...)
 	return r
 }
 
@@ -42,7 +44,7 @@ func metricsHandler(r *prometheus.Registry, shown prometheus.Gatherer) http.Hand
 		ErrorHandling: promhttp.ContinueOnError, Registry: r, MaxRequestsInFlight: maxScrapes,
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if allow(w, req, http.MethodGet, http.MethodHead) {
+		if feature.AllowMethods(w, req, http.MethodGet, http.MethodHead) {
 			h.ServeHTTP(w, req)
 		}
 	})
@@ -163,7 +165,7 @@ func (c *metricsCollector) collectEnds(ch chan<- prometheus.Metric) {
 type metricSources struct {
 	env     *words.Environment
 	metrics *engine.Metrics
-	facts   words.TreeFacts
+	facts   feature.TreeFacts
 	status  cluster.Status // of a member of an ensemble
 }
 
@@ -201,4 +203,14 @@ func (r summaryRow) metric(m *engine.Metrics) prometheus.Metric {
 		}
 	}
 	return summarySeries(r.desc, uint64(v.Count), float64(v.Sum)/r.unit, quantiles, r.labels...)
+}
+
+// MetricsText returns the output of /metrics.
+func (a *Server) MetricsText() []byte {
+	families, _ := newMetricsRegistry(a.env, a.features).Gather() // a metric that is unavailable does not affect the others
+	var text bytes.Buffer
+	for _, f := range families {
+		_, _ = expfmt.MetricFamilyToText(&text, f) // writing to a buffer cannot fail
+	}
+	return text.Bytes()
 }

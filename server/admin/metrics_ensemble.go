@@ -30,21 +30,16 @@ var ensembleMetrics = []metricRow{
 	}),
 	gauge("ensemble_voters_expected", "Expected number of voters: the higher of bootstrapExpect and the number before a recovery or "+
 		"automatic removal. 0 if none of these applies.",
-		func(s *metricSources) float64 {
-			if s.env.ExpectedVoters == nil {
-				return 0
-			}
-			return float64(s.env.ExpectedVoters())
-		}),
+		func(s *metricSources) float64 { return float64(s.env.ExpectedVoters()) }),
 	gauge("ensemble_refused_peers", "Servers whose connections are being refused because of their ensemble id or data directory.",
 		func(s *metricSources) float64 { return float64(len(s.env.Refusals())) }),
 	gauge("ensemble_second_leaders", "Servers that a recovery removed but that still serve clients under another leader.",
-		func(s *metricSources) float64 { return float64(len(s.env.Recovery.SecondLeaders())) }),
+		func(s *metricSources) float64 { return float64(s.env.SecondLeaders()) }),
 	gauge("ensemble_stage_differences", "Differences in enforcing stages and durable consumers between this server and the leader, or on "+
 		"the leader between any members.",
-		func(s *metricSources) float64 { all, _ := s.stageDifferences(); return float64(all) }),
+		func(s *metricSources) float64 { all, _ := s.env.StageDifferences(); return float64(all) }),
 	gauge("ensemble_leader_missing_stages", "Enforcing stages and durable consumers that the leader lacks, as far as this server knows.",
-		func(s *metricSources) float64 { _, missing := s.stageDifferences(); return float64(missing) }),
+		func(s *metricSources) float64 { _, missing := s.env.StageDifferences(); return float64(missing) }),
 	ensembleGauge("ensemble_observers", "Number of observers.", func(s cluster.Status) float64 {
 		return float64(len(s.Members.Observers()))
 	}),
@@ -108,11 +103,4 @@ func collectExclusions(ch chan<- prometheus.Metric, s cluster.Status) {
 		excluded := s.Excluded != nil && s.Excluded.Kind == kind
 		ch <- series(excludedDesc, prometheus.GaugeValue, oneIf(excluded), strconv.Itoa(int(s.ID)), string(kind))
 	}
-}
-
-func (s *metricSources) stageDifferences() (all, leaderLacks int64) {
-	if s.env.StageDifferences == nil {
-		return 0, 0
-	}
-	return s.env.StageDifferences()
 }

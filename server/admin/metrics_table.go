@@ -88,7 +88,7 @@ var treeMetrics = []metricRow{
 	gauge("tree_memory_bytes", "Memory that the tree's nodes, values, ACLs, sessions and index take.",
 		func(s *metricSources) float64 { return float64(s.facts.Memory) }),
 	gauge("tree_memory_limit_bytes", "Lowest maxTreeMemory of this server and the voters, or 0 if there is no limit.",
-		func(s *metricSources) float64 { return float64(s.facts.Limit.Bytes) }),
+		func(s *metricSources) float64 { return float64(s.env.MemoryLimit()) }),
 	gauge("zxid_epoch", "Epoch (upper 32 bits) of the last applied zxid.",
 		func(s *metricSources) float64 { return float64(s.facts.Zxid.Epoch()) }),
 	gauge("zxid_counter", "Counter (lower 32 bits) of the last applied zxid.",

@@ -4,6 +4,8 @@ import (
 	"net"
 	"os"
 
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/access"
 )
@@ -19,12 +21,12 @@ func (a *Server) accessOptions() access.Options {
 	all, c := a.env.Config, a.env.Config.AdminAccess
 	machine, _ := os.Hostname() // IP addresses still work without a host name
 	return access.Options{
-		Auth: a.env.Auth, RootACL: a.env.RootACL, StoredRootACL: a.storedRootACL, Closed: c.Required, ForwardedFor: c.ForwardedFor,
+		Auth: a.env.Auth, RootACL: a.rootACL, StoredRootACL: a.env.StoredRootACL, Closed: c.Required, ForwardedFor: c.ForwardedFor,
 		Roles: access.Roles{
 			Viewers: config.Identities(c.Viewers), Operators: config.Identities(c.Operators), Admins: config.Identities(c.Admins),
 		},
 		Superuser:       all.Access.SuperDigest+all.SASL.SuperUser+all.ClientCerts.SuperUser != "" || len(all.SASL.SuperUsers) > 0,
-		RequiredSchemes: all.Access.RequiredSchemes(), SafeHost: safeHosts(all.Admin, machine),
+		RequiredSchemes: all.Access.RequiredSchemes(), SafeHost: access.SafeHosts(all.Admin, machine),
 		Audit: a.env.Audit.Operator, Runtime: a.env.Runtime, Log: a.log,
 	}
 }
@@ -53,4 +55,23 @@ func (a *Server) warnOpen(p *httpPort, key, what string) {
 		a.log.Warn().Msgf("passwords are sent to %s unencrypted: set admin.forceHttps=true or metricsProvider.httpsPort, or set "+
 			"%s=127.0.0.1", at, key)
 	}
+}
+
+// rootACL returns the ACL of /, or false while the server is not serving.
+func (a *Server) rootACL() (acl []messages.ACL, ok bool) {
+	v := a.env.View()
+	if v == nil {
+		return nil, false
+	}
+	if a.env.Config.Access.SkipACL {
+		return messages.WorldACL(messages.PermAll), true
+	}
+	v.Tree.Read(func(t *tree.Tree) {
+		root, _ := t.LookupString(messages.RootPath)
+		acl = root.ACL()
+	})
+	if len(acl) == 0 {
+		acl = messages.WorldACL(messages.PermAll)
+	}
+	return acl, true
 }

@@ -133,7 +133,7 @@ func codeList(names ...string) string {
 }
 
 // notServer matches the directories below server that hold clients and test support.
-var notServer = regexp.MustCompile(`^(client|connect|interop|testdata|.*test)$`)
+var notServer = regexp.MustCompile(`^(adminport|client|connect|interop|testdata|.*test)$`)
 
 // inSource returns the first group of each match in the non-test Go files at or below the paths. It fails if nothing matches.
 func inSource(t *testing.T, pattern string, paths ...string) (found []string) {

@@ -100,7 +100,7 @@ func checkRoutesInSource(t *testing.T, page string) {
 			t.Errorf("the route %s is missing from the reference: enable its feature in TestReference", pattern)
 		}
 	}
-	parameters := slices.Concat(inSource(t, `\.(?:Get|Has|FormValue)\("([a-z_]+)"\)`, ".."), inSource(t, `flag\([\w.()]+, "(\w+)"\)`, "."))
+	parameters := slices.Concat(inSource(t, `\.(?:Get|Has|FormValue)\("([a-z_]+)"\)`, ".."), inSource(t, `\x60param:"([a-z_]+)"`, ".."))
 	for _, name := range parameters {
 		if !strings.Contains(page, codeList(name)+":") && !strings.Contains(page, "?"+name+"=") {
 			t.Errorf("a handler reads the parameter %s: describe it in %s", name, routesFile)

@@ -1,8 +1,10 @@
 package admin
 
 import (
-	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages/errcode"
@@ -27,7 +29,7 @@ func ruleOf(r *feature.Route, q *http.Request) access.Rule {
 
 // strict reports whether the route rejects query parameters that it does not list.
 func strict(r *feature.Route) bool {
-	return r.Parameters != nil || strings.HasPrefix(r.Pattern, http.MethodPost)
+	return r.Strict || strings.HasPrefix(r.Pattern, http.MethodPost)
 }
 
 // handler serves the given routes.
@@ -50,7 +52,7 @@ func (a *Server) handler(routes []feature.Route) http.Handler {
 func (a *Server) guarded(r *feature.Route) http.Handler {
 	h := http.Handler(r.Handler)
 	if strict(r) {
-		h = a.onlyParameters(r.Parameters, h)
+		h = onlyParameters(r.Parameters, h)
 	}
 	if r.SameOrigin {
 		h = sameOriginOnly(h)
@@ -72,20 +74,24 @@ func (a *Server) guarded(r *feature.Route) http.Handler {
 	})
 }
 
-// ifEnabled returns h or, if the setting with the given key disables it, a handler that reports this with the status of a disabled command.
-func ifEnabled(enabled bool, key string, h http.HandlerFunc) http.HandlerFunc {
-	if enabled {
-		return h
-	}
-	return func(w http.ResponseWriter, r *http.Request) {
-		http.Error(w, r.URL.Path+" is disabled by "+key+"=false: remove that setting and restart the server", http.StatusServiceUnavailable)
-	}
-}
-
-var errNotServing = errcode.NoLeader.Mark(errors.New("this server is not currently serving"))
-
-// failText sends an error as plain text.
-func failText(w http.ResponseWriter, status int, err error) {
-	errcode.Of(err).SetHeader(w)
-	http.Error(w, err.Error(), status)
+// onlyParameters rejects requests with an unknown query parameter. Otherwise a request with a misspelled "dry_run" parameter would
+// change data, and a request with a misspelled "member" parameter would act on the wrong server.
+func onlyParameters(known []string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		query, err := url.ParseQuery(r.URL.RawQuery)
+		for key := range query {
+			if !slices.Contains(known, key) {
+				allowed := "it takes no parameters"
+				if len(known) > 0 {
+					allowed = "allowed: " + strings.Join(known, ", ")
+				}
+				err = errcode.UnknownParameter.Mark(fmt.Errorf("%s has no parameter %q; %s", r.URL.Path, key, allowed))
+			}
+		}
+		if err != nil {
+			feature.WriteError(w, feature.Failf(http.StatusBadRequest, "request rejected: %w", err), true)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log"
@@ -8,6 +9,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,11 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
-	"github.com/troupekeeper/troupe/server/feature/probes"
-	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/internal/access"
-	"github.com/troupekeeper/troupe/server/members"
-	"github.com/troupekeeper/troupe/server/stages"
 )
 
 const (
@@ -33,19 +31,16 @@ const (
 
 // Server runs the HTTP ports that operators use.
 type Server struct {
-	env        *words.Environment
-	log        zerolog.Logger
-	authorizer *access.Authorizer
-	prober     *probes.Prober
-	slots      expensiveSlots
-	served     http.Handler // serves the admin port and the operator calls on the client port; set even if admin.enableServer is false
-	operators  *idleConns   // the operator connections on the client port that may be evicted
-	ports      []*httpPort
-	main       *httpPort    // nil when admin.enableServer is false
-	feed       *stages.Feed // nil if there is no change feed
-	status     *status.Collector
-	unopened   []feature.Finding // a note for each port that could not be opened; constant after Start
-	stop       func()            // stops ownFeatures
+	env         *words.Environment
+	features    *feature.Set
+	log         zerolog.Logger
+	authorizer  *access.Authorizer
+	served      http.Handler // serves the admin port and the operator calls on the client port; set even if admin.enableServer is false
+	operators   *idleConns   // the operator connections on the client port that may be evicted
+	ports       []*httpPort
+	address     atomic.Value      // of the admin port, as a string
+	unopened    []feature.Finding // a note for each port that could not be opened; constant after Open
+	stopPeriods func()
 }
 
 // httpPort is one port with its HTTP server.
@@ -56,23 +51,29 @@ type httpPort struct {
 	done     chan struct{}
 }
 
-// Start opens the configured ports: the admin port (commands, probes, metrics and the change feed) and the ports of the metrics
-// provider. The feed argument may be nil.
-//
-// On an ensemble member, a port that cannot be opened only causes a warning, as in ZooKeeper, because several members on one machine
-// compete for the default port. On a standalone server, failing to open an explicitly configured port is an error. Start then leaves no
-// port open and returns an error that names the configuration key and the port.
-func Start(env *words.Environment, feed *stages.Feed) (*Server, error) {
-	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env), feed: feed}
+// New creates the admin server for a set of features, which may grow until Open. The caller must call Close.
+func New(env *words.Environment, features *feature.Set) *Server {
+	a := &Server{env: env, features: features, log: env.Log("admin"), operators: newIdleConns(maxIdleOperators)}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
-	a.slots, a.operators = newExpensiveSlots(), newIdleConns(maxIdleOperators)
-	members.HandleJSON(env.Members, historyCall, env.Audit.Sessions) // lets other members query this server's audit log
-	a.registerBackupListCall()
-	var err error
-	if a.stop, err = feature.Start(&env.Features, a, ownFeatures); err != nil {
-		return nil, err
+	a.stopPeriods = beginPeriods(env.Runtime.Metrics)
+	return a
+}
+
+// Open serves the routes and metrics of all features on the configured ports: the admin port and the ports of the metrics provider.
+//
+// On an ensemble member, a port that cannot be opened only causes a warning and a finding, as in ZooKeeper, because several members on one
+// machine compete for the default port. On a standalone server, failing to open an explicitly configured port is an error, which names the
+// configuration key and the port.
+func (a *Server) Open() (err error) {
+	a.served = a.handler(a.routes())
+	if a.env.Config.Admin.Enabled {
+		err = a.openMain()
 	}
-	return a, nil
+	if err == nil && a.env.Config.Metrics.Enabled {
+		err = a.openMetrics()
+	}
+	a.features.Add(feature.Parts{Findings: func() []feature.Finding { return a.unopened }})
+	return err
 }
 
 // openMain opens the admin port.
@@ -85,8 +86,7 @@ func (a *Server) openMain() error {
 	}
 	switch {
 	case err == nil:
-		a.main = p
-		a.status.SetAdmin(a.Address())
+		a.address.Store(p.listener.Addr().String())
 		a.log.Info().Msgf("commands at %s://%s%s", secure.scheme(), p.listener.Addr(), c.CommandURL)
 		a.warnOpen(p, "admin.serverAddress", a.anonymousAccess())
 		return nil
@@ -149,7 +149,7 @@ func (a *Server) portOptional(key string) bool {
 
 // registry returns a registry with all of this server's metrics.
 func (a *Server) registry() *prometheus.Registry {
-	r := newMetricsRegistry(a.env)
+	r := newMetricsRegistry(a.env, a.features)
 	if a.env.Config.Metrics.JVM {
 		r.MustRegister(jvmCollector{})
 	}
@@ -166,7 +166,7 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 	if err != nil {
 		return nil, config.ListenError(key, address, err)
 	}
-	h = OnlyKnownNames(a.env.Config.Admin, host, listener.Addr(), h)
+	h = access.OnlyKnownNames(a.env.Config.Admin, host, listener.Addr(), h)
 	accepted := &tlsListener{Listener: engine.LeaveFiles(listener, a.rejected), plain: func() {}, failed: a.handshakeFailed}
 	if secure != nil {
 		h = secure.secured(h)
@@ -175,7 +175,7 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 	}
 	idlers := newIdleConns(maxIdleConns)
 	p := &httpPort{listener: listener, secure: secure, done: make(chan struct{}), http: &http.Server{
-		Handler:  idlers.markActive(limitBodyTime(maxBodyLag, h)),
+		Handler:  idlers.markActive(feature.LimitBodyTime(feature.MaxBodyLag, h)),
 		ErrorLog: log.New(httpErrors{a}, "", 0), ConnContext: rememberConn, ConnState: idlers.changed,
 		IdleTimeout: idle, ReadHeaderTimeout: adminHeaderTimeout, WriteTimeout: adminWriteTimeout, MaxHeaderBytes: adminHeaderBytes,
 		DisableGeneralOptionsHandler: true,
@@ -204,20 +204,24 @@ func (w httpErrors) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// VotersRemoved records that this leader has removed voters without an operator's request. The argument is the number of voters before
-// the removal.
-func (a *Server) VotersRemoved(before int) { a.status.VotersRemoved(before) }
-
 // Address returns the admin server's listen address, or "" if it is disabled.
 func (a *Server) Address() string {
-	if a.main == nil {
-		return ""
-	}
-	return a.main.listener.Addr().String()
+	address, _ := a.address.Load().(string)
+	return address
 }
 
 // Close gives in-flight responses a short time to finish and then closes the ports.
-func (a *Server) Close() { a.stop() }
+func (a *Server) Close() {
+	ctx, cancel := context.WithTimeout(context.Background(), adminStopTimeout)
+	defer cancel()
+	for _, p := range a.ports {
+		if p.http.Shutdown(ctx) != nil {
+			_ = p.http.Close()
+		}
+		<-p.done
+	}
+	a.stopPeriods()
+}
 
 // forbidTrace rejects TRACE, as ZooKeeper does, because it would echo a request's cookies and credentials to a script. The handlers
 // check all other methods.

@@ -20,10 +20,11 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/feature/backup"
-	"github.com/troupekeeper/troupe/server/feature/restore"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -47,7 +48,10 @@ func idleEnvironment(t *testing.T) *words.Environment {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nobodyLeads := func() (messages.ServerID, bool) { return 0, false }
+	store, err := persistence.OpenStore(persistence.StoreOptions{FS: disk.NewMemFS(), DataDir: "/data", NewDatabaseID: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
 	return &words.Environment{
 		ClientAddress: func() string { return "127.0.0.1:1" },
 		Config:        cfg, Runtime: rt, Auth: reg, View: func() *actors.View { return nil },
@@ -56,14 +60,29 @@ func idleEnvironment(t *testing.T) *words.Environment {
 		LastSnap: func() (messages.Zxid, time.Time, bool) { return 0, time.Time{}, false },
 		Uptime:   func() time.Duration { return time.Minute },
 		Members:  members.New(members.Options{}),
-		Backups:  backup.New(backup.Options{Members: members.New(members.Options{}), Leader: nobodyLeads}),
-		Restores: restore.New(restore.Options{Members: members.New(members.Options{}), Leader: nobodyLeads}),
+		Store:    store,
+
+		SecureAddress:    func() string { return "" },
+		TLSHandshakes:    func() int64 { return 0 },
+		ExpectedVoters:   func() int { return 0 },
+		SecondLeaders:    func() int { return 0 },
+		StageDifferences: func() (all, leaderLacks int64) { return 0, 0 },
 	}
+}
+
+// start opens an admin server without features.
+func start(env *words.Environment) (*Server, error) {
+	a := New(env, &feature.Set{})
+	if err := a.Open(); err != nil {
+		a.Close()
+		return nil, err
+	}
+	return a, nil
 }
 
 // TestHealthBeforeServing checks that the ports open before recovery completes and report that the server is not serving.
 func TestHealthBeforeServing(t *testing.T) {
-	a, err := Start(idleEnvironment(t), nil)
+	a, err := start(idleEnvironment(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +134,7 @@ func TestMemberDoesWithoutPorts(t *testing.T) {
 		t.Fatal(err)
 	}
 	env.Runtime.Log = zerolog.New(&log)
-	a, err := Start(env, nil)
+	a, err := start(env)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,7 +203,7 @@ func TestFollowingMetrics(t *testing.T) {
 // values returns the metrics with the given prefix, keyed by the rest of their names.
 func values(t *testing.T, env *words.Environment, prefix string) map[string]float64 {
 	t.Helper()
-	families, err := newMetricsRegistry(env).Gather()
+	families, err := newMetricsRegistry(env, &feature.Set{}).Gather()
 	if err != nil {
 		t.Fatal(err)
 	}

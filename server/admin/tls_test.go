@@ -31,7 +31,7 @@ func startTLS(t *testing.T, authority *certtest.Authority, keys map[string]strin
 		t.Fatal(err, warnings)
 	}
 	env.Config = conf
-	a, err := Start(env, nil)
+	a, err := start(env)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func TestWrongStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	env.Config = conf
-	a, err := Start(env, nil)
+	a, err := start(env)
 	if err == nil {
 		a.Close()
 		t.Fatal("a port for TLS is open without a certificate")

@@ -67,14 +67,16 @@ var composed = strings.Fields("snapshot_failing purge_failing sync_learner_faili
 	"session_memory_low session_memory_full")
 
 func TestCatalogMatchesTheChecks(t *testing.T) {
-	source := readSource(t, "status", "../admin", "../*", "../../actors/security/tlsconfig")
+	source := readSource(t, ".", "*", "../admin", "../../actors/security/tlsconfig")
 	constants := map[string]string{}
 	for _, m := range regexp.MustCompile(`\n(?:\t|const )(\w+) += "([a-z_]+)"`).FindAllStringSubmatch(source, -1) {
 		constants[m[1]] = m[2]
 	}
 	used := slices.Clone(composed)
-	for _, m := range regexp.MustCompile(`(?:\.find\(|\.advise\(|\tadd\(|\bCode: +)(?:"([a-z_]+)"|(\w+)),`).FindAllStringSubmatch(source, -1) {
-		used = append(used, m[1]+constants[m[2]])
+	for prefix, text := range map[string]string{`\bCode: +`: source, `(?:\.find|\.advise|\tadd)\(`: readSource(t, "status")} {
+		for _, m := range regexp.MustCompile(prefix+`(?:"([a-z_]+)"|(\w+)),`).FindAllStringSubmatch(text, -1) {
+			used = append(used, m[1]+constants[m[2]])
+		}
 	}
 	for _, code := range used {
 		if _, ok := kinds()[code]; !ok && code != "" {

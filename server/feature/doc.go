@@ -1,8 +1,11 @@
-// Package feature defines how an optional part of a server starts, stops, serves admin routes, exports metrics and reports findings.
+// Package feature is the contract between a server and its features. It imports none of them.
 //
-// A feature is a package with a function that starts it. The list in server/features.go names that function:
+// A feature is a subpackage with a function that starts it. The list in server/features.go calls that function:
 //
-//	func Start(env *command.Environment) (feature.Parts, error)
+//	func Start(env *feature.Env) feature.Parts
 //
-// A function that returns an error must leave nothing running. Features stop in the reverse order of their start.
+// Whatever a feature needs besides the Env, including other features, is a further argument. A feature that others use has a constructor
+// New and a method Start. Features stop in the reverse order of their start.
+//
+// A route is declared once, as an adminport.Endpoint. The feature passes it to Env.Handle, and its command to adminport.Port.Call.
 package feature

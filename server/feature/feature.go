@@ -2,9 +2,6 @@ package feature
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
 	"path"
 	"reflect"
@@ -14,7 +11,6 @@ import (
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/internal/access"
@@ -34,125 +30,90 @@ type Parts struct {
 	Finish func()
 }
 
-// Route is an admin route. The admin server authorizes each request before it calls the handler.
-//
-// While no login is configured, anyone who can reach the admin port has the viewer role, and the owner needs no role. The owner is root or
-// the server's own user on this machine.
-type Route struct {
-	Pattern    string      // an http.ServeMux pattern
-	Need       access.Role // for a feature, at least access.Viewer
-	Always     bool        // the owner needs the role too, unless the ACL of / grants it all permissions
-	Data       bool        // see access.Rule.Data
-	Summary    bool        // see access.Rule.Summary
-	SameOrigin bool        // cross-origin requests are rejected; for a feature, implied unless the pattern's method is GET
-	Parameters []string    // the allowed query parameters; nil allows none in a POST and all in other requests
-	Handler    http.HandlerFunc
-
-	RuleFor func(*http.Request) access.Rule                             // if set, it replaces Need, Always, Data and Summary
-	Reject  func(http.ResponseWriter, *http.Request, *access.Rejection) // if nil, rejections are sent as plain text
-}
-
 // Finding is a problem of one server. Every member's status report shows it after the name of that server.
 type Finding struct {
-	Code     string `json:"code"`     // an entry in the catalog of package finding
+	Code     string `json:"code"`     // an entry in catalog.yaml
 	Degraded bool   `json:"degraded"` // false for a note, which does not change the verdict
 	Text     string `json:"text"`     // one sentence without a period; it must not name a node, because no ACL is checked
-	Next     string `json:"next"`     // the command to run next; if empty, FindingsOf takes it from the catalog
+	Next     string `json:"next"`     // the command to run next; if empty, Set.Findings takes it from the catalog
 	// KeepsOut is a healthy member that cannot join because of this problem, or 0. The status does not blame that member.
 	KeepsOut messages.ServerID `json:"keeps_out,omitempty"`
 }
 
-// Set holds the routes, metrics and findings of a server's features. The zero value is empty. A Set is safe for concurrent use.
-// It has no exported methods, because other programs can reach it through command.Environment.
+// Set holds the parts of a server's started features. The zero value is empty. A Set is safe for concurrent use.
 type Set struct {
-	mu       sync.Mutex
-	routes   []Route
-	metrics  []prometheus.Collector
-	findings []func() []Finding
-	finishes []func()
-	served   bool // the admin server has read the routes
+	mu     sync.Mutex
+	parts  []Parts
+	served bool // the admin server has read the routes
 }
 
-// Start starts the features of a list in order and adds their parts to s. The returned function stops them in reverse order and may be
-// called more than once. If a feature fails to start, Start stops the earlier ones and returns the error.
-func Start[E any](s *Set, env E, list []func(E) (Parts, error)) (stop func(), err error) {
-	var started []Parts
-	stop = sync.OnceFunc(func() {
-		for _, p := range slices.Backward(started) {
-			if p.Stop != nil {
-				p.Stop()
-			}
-		}
-	})
-	for _, start := range list {
-		p, err := start(env)
-		if err == nil {
-			started = append(started, p)
-			err = s.add(p)
-		}
-		if err != nil {
-			stop()
-			return nil, err
-		}
-	}
-	return stop, nil
-}
-
-func (s *Set) add(p Parts) error {
+// Add adds a started feature. Like http.ServeMux.Handle, it panics on a mistake in the program.
+func (s *Set) Add(p Parts) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p.Finish != nil {
-		s.finishes = append(s.finishes, p.Finish)
-	}
 	if s.served && len(p.Routes)+len(p.Metrics) > 0 {
-		return errors.New("start a feature: a feature with routes or metrics must precede the admin server in the list")
+		panic("a feature with routes or metrics must start before the admin server opens its ports")
 	}
 	for _, r := range p.Routes {
-		if r.Need < access.Viewer {
-			return fmt.Errorf("start a feature: the route %s requires no role: set Need", r.Pattern)
+		if r.Need < access.Viewer && !r.Public {
+			panic("the route " + r.Pattern + " requires no role: set Need")
 		}
-		r.SameOrigin = r.SameOrigin || !strings.HasPrefix(r.Pattern, http.MethodGet+" ")
-		s.routes = append(s.routes, r)
 	}
-	s.metrics = append(s.metrics, p.Metrics...)
-	if p.Findings != nil {
-		s.findings = append(s.findings, p.Findings)
+	s.parts = append(s.parts, p)
+}
+
+func (s *Set) all() []Parts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.parts
+}
+
+// Stop calls Parts.Stop of all features, in the reverse order of their start.
+func (s *Set) Stop() {
+	for _, p := range slices.Backward(s.all()) {
+		if p.Stop != nil {
+			p.Stop()
+		}
 	}
-	return nil
 }
 
 // Finish calls Parts.Finish of the stopped features.
-func Finish(s *Set) {
-	s.mu.Lock()
-	finishes := s.finishes
-	s.mu.Unlock()
-	for _, finish := range slices.Backward(finishes) {
-		finish()
+func (s *Set) Finish() {
+	for _, p := range slices.Backward(s.all()) {
+		if p.Finish != nil {
+			p.Finish()
+		}
 	}
 }
 
-// RoutesOf returns the routes of all features. After the first call, a feature with routes or metrics fails to start.
-func RoutesOf(s *Set) []Route {
+// Routes returns the routes of all features. After the first call, no feature can add routes or metrics.
+func (s *Set) Routes() (all []Route) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.served = true
-	return s.routes
+	for _, p := range s.parts {
+		for _, r := range p.Routes {
+			r.SameOrigin = r.SameOrigin || !strings.HasPrefix(r.Pattern, http.MethodGet+" ")
+			all = append(all, r)
+		}
+	}
+	return all
 }
 
-// MetricsOf returns the metrics of all features.
-func MetricsOf(s *Set) []prometheus.Collector {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.metrics
+// Metrics returns the metrics of all features.
+func (s *Set) Metrics() (all []prometheus.Collector) {
+	for _, p := range s.all() {
+		all = append(all, p.Metrics...)
+	}
+	return all
 }
 
-// FindingsOf returns the current findings of all features. A feature that panics is reported as a finding.
-func FindingsOf(s *Set) (all []Finding) {
-	s.mu.Lock()
-	sources := s.findings
-	s.mu.Unlock()
-	for _, find := range sources {
-		all = append(all, findingsOrPanic(find)...)
+// Findings returns the current findings of all features. A feature that panics is reported as a finding.
+func (s *Set) Findings() (all []Finding) {
+	for _, p := range s.all() {
+		if p.Findings != nil {
+			all = append(all, findingsOrPanic(p.Findings)...)
+		}
 	}
 	for i, f := range all {
 		all[i].Next = cmp.Or(f.Next, KindOf(f.Code).Next)
@@ -170,24 +131,4 @@ func findingsOrPanic(find func() []Finding) (findings []Finding) {
 		}
 	}()
 	return find()
-}
-
-// SetContentType sets the type of a response, and forbids clients to guess another type or to cache the response.
-func SetContentType(w http.ResponseWriter, contentType string) {
-	w.Header().Set("Content-Type", contentType)
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-store")
-}
-
-// WriteJSON sends a route's JSON response. It logs a failure to encode the response.
-func WriteJSON(log *zerolog.Logger, w http.ResponseWriter, status int, response any) {
-	body, err := json.Marshal(response)
-	if err != nil {
-		log.Error().Err(err).Msg("failed to encode a response as JSON")
-		http.Error(w, "failed to encode the response; see the server log", http.StatusInternalServerError)
-		return
-	}
-	SetContentType(w, "application/json")
-	w.WriteHeader(status)
-	_, _ = w.Write(append(body, '\n'))
 }

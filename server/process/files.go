@@ -19,7 +19,7 @@ const (
 func Readable(path string) error { return allowed(path, mayRead, "read") }
 
 func allowed(path string, mode uint32, verb string) error {
-	if err := access(path, mode); err != nil {
+	if err := checkAccess(path, mode); err != nil {
 		return fmt.Errorf("the user with id %d cannot %s %s: %w", os.Getuid(), verb, path, err)
 	}
 	return nil

@@ -17,8 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/notation"
 	"github.com/troupekeeper/troupe/persistence/backup/archive"
 	"github.com/troupekeeper/troupe/persistence/bucket/s3url"
-	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // Flags holds the flags of the serve command.
@@ -164,7 +164,7 @@ func (f *Flags) PrepareProcess(conf *config.Config, profiles http.Handler) error
 	if err != nil {
 		return fmt.Errorf("--pprof %s: %w", f.pprof, err)
 	}
-	guarded := admin.OnlyKnownNames(conf.Admin, f.pprof, l.Addr(), profiles)
+	guarded := access.OnlyKnownNames(conf.Admin, f.pprof, l.Addr(), profiles)
 	go func() { _ = (&http.Server{Handler: guarded, ReadTimeout: 5 * time.Second}).Serve(l) }()
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-func access(path string, _ uint32) error {
+func checkAccess(path string, _ uint32) error {
 	_, err := os.Stat(path)
 	return err
 }

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-func access(path string, mode uint32) error { return syscall.Access(path, mode) }
+func checkAccess(path string, mode uint32) error { return syscall.Access(path, mode) }
 
 // BecomeOwner makes a process of root continue as the owner of dataDir, and reports that on w. Root can read every file, so its check
 // would show nothing about the server's user. BecomeOwner does nothing if the directory does not exist.

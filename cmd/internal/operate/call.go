@@ -1,50 +1,32 @@
 package operate
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"net/http"
-	"net/url"
 
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
-// Request is a request to a route that never responds with the status 404.
-type Request struct {
-	Feature      string // names the route's function in the error for a server that lacks it
-	Method, Path string
-	Query        url.Values
-	Body         []byte // may be nil
-}
-
-// Do sends a request and decodes its JSON response.
-func Do[T any](ctx context.Context, o adminport.Options, r Request) (result T, err error) {
-	response, err := send(ctx, o, r)
-	if err != nil {
-		return result, err
-	}
-	defer func() { _ = response.Body.Close() }()
-	err = json.NewDecoder(response.Body).Decode(&result)
-	return result, err
-}
-
-// send sends a request to the first member that responds.
-func send(ctx context.Context, o adminport.Options, r Request) (*http.Response, error) {
+// Call sends a request to the first member that responds. The route must never respond with the status 404, which Call takes to mean that
+// the server lacks the function that what names.
+func Call[Request, Response any](
+	ctx context.Context, o adminport.Options, what string, e adminport.Endpoint[Request, Response], q Request,
+) (r Response, err error) {
 	port, err := adminport.Find(ctx, o)
 	if err != nil {
-		return nil, err
+		return r, err
 	}
-	var body io.Reader
-	if r.Body != nil {
-		body = bytes.NewReader(r.Body)
+	r, err = port.Call(ctx, e, q)
+	if refused, ok := errors.AsType[*adminport.Error](err); ok {
+		switch refused.Status {
+		case http.StatusNotFound:
+			err = fmt.Errorf("%s does not support %s: check that it is a Troupe server", port, what)
+		case http.StatusBadRequest:
+			err = cmdline.UsageError{Err: err}
+		}
 	}
-	response, err := port.Do(ctx, r.Method, r.Path, r.Query, body)
-	if e, ok := errors.AsType[*adminport.Error](err); ok && e.Status == http.StatusNotFound {
-		return nil, fmt.Errorf("%s does not support %s: check that it is a Troupe server", port, r.Feature)
-	}
-	return response, err
+	return r, err
 }

@@ -41,3 +41,14 @@ func (e *Ensemble) Call(ctx context.Context, request func(p *adminport.Port) err
 	}
 	return err
 }
+
+// Send is Call for a single request.
+func (e *Ensemble) Send[Request, Response any](
+	ctx context.Context, to adminport.Endpoint[Request, Response], q Request,
+) (r Response, err error) {
+	err = e.Call(ctx, func(p *adminport.Port) (err error) {
+		r, err = p.Call(ctx, to, q)
+		return err
+	})
+	return r, err
+}

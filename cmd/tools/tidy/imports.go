@@ -31,6 +31,12 @@ func checkImportDirection(t *Tree, p *Policy) (found []Finding) {
 					"must not import the test kit %s: only tests and other kits may.", ours)})
 				return
 			}
+			for dir, prefix := range p.MustNotImport {
+				if isOurs && !f.IsTest() && strings.HasPrefix(f.Path, dir+"/") && strings.HasPrefix(ours, prefix) {
+					found = append(found, Finding{f.Path, line, "import-direction", fmt.Sprintf(
+						"must not import %s: pass what it needs as an argument, in server/features.go.", ours)})
+				}
+			}
 			if !isOurs || !known || t.Module == "" || within(ours, allowed) {
 				return
 			}

@@ -26,6 +26,11 @@ var importCases = []ruleCase{
 		"server/client/recipes/a.go":      imports("recipes", "example.com/m/server", "example.com/m/server/client/clienttest"),
 		"server/client/recipes/a_test.go": imports("recipes_test", "example.com/m/server/client/clienttest"),
 	}, []string{"server/client/recipes/a.go:4", "server/client/recipes/a.go:5"}},
+	{"import-direction", "the admin server and the features do not know each other", map[string]string{
+		"server/admin/words/a.go": imports("words", "example.com/m/server/feature", "example.com/m/server/feature/backup"),
+		"server/admin/a_test.go":  imports("admin_test", "example.com/m/server/feature/backup"),
+		"server/feature/x/a.go":   imports("x", "example.com/m/server/admin/words"),
+	}, []string{"server/admin/words/a.go:5", "server/feature/x/a.go:4"}},
 	{"import-direction", "downwards, within, and a test that starts its server", map[string]string{
 		"actors/a.go":             imports("actors", "example.com/m/persistence/tree", "example.com/m/actors/auth", "example.com/other/cmd"),
 		"cmd/troupe/main.go":      imports("main", "example.com/m/server", "example.com/m/bench"),

@@ -13,6 +13,8 @@ type Policy struct {
 	// TestsMayImport adds to it for test files, which have to start what they test.
 	MayImport      map[string][]string
 	TestsMayImport map[string][]string
+	// MustNotImport maps a directory to a prefix of our import paths that its files must not import, except for tests.
+	MustNotImport map[string]string
 
 	// Inward are the folders whose own files use their subfolders. A package below never imports one that it lies in.
 	Inward []string
@@ -118,10 +120,11 @@ func DefaultPolicy() *Policy {
 			"bench":         {"server", "actors/custom", testInput}, // its tests plant slow and rejecting stages
 			"cluster/sim":   {"server"},
 		},
-		Inward:    []string{"persistence", "actors", "cluster", "server"},
-		Contracts: []string{"actors/security/sasl", "persistence/backup", "server/client", "server/feature"},
-		Outward: []string{"persistence/backup/archive", "persistence/backup/lineage", "persistence/history",
-			"server/feature/backup/backups", "server/feature/recovery/recoverywatch"},
+		// Only package server connects the admin server and the features.
+		MustNotImport: map[string]string{"server/admin": "server/feature/", "server/feature": "server/admin"},
+		Inward:        []string{"persistence", "actors", "cluster", "server"},
+		Contracts:     []string{"actors/security/sasl", "persistence/backup", "server/client", "server/feature"},
+		Outward:       []string{"persistence/backup/archive", "persistence/backup/lineage", "persistence/history"},
 
 		Cores:     deterministic,
 		Mailboxes: []string{"actors/*/actor*.go", "cluster/actor*.go", "cluster/*/actor*.go"},

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // A command is one operation that an operator can run on the server. It is independent of the front ends, four-letter words and HTTP:
@@ -119,7 +120,7 @@ func Words() []string {
 // this one has.
 func runCommand(env *Environment, cmd command, idle bool, a url.Values) (commandResult, error) {
 	if !idle && env.View() == nil {
-		return nil, errNotServing
+		return nil, feature.ErrNotServing
 	}
 	return cmd.run(env, a)
 }

@@ -2,6 +2,7 @@ package words
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -21,6 +22,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // stoppedClock stands still: 2026-01-02 03:04:05 UTC, an hour after the monotonic zero.
@@ -57,8 +59,12 @@ func testEnvironment(t *testing.T) *Environment {
 		Sessions: answering(rt, func(*messages.SessionQuery) any { return testSessions() }),
 	}}
 	env := &Environment{
-		Build:  Build{Version: "0.0.0", ZooKeeper: "3.9.4", Text: "3.9.4-test"},
-		Config: cfg, Runtime: rt, View: func() *actors.View { return view },
+		SecureAddress: func() string { return "" },
+		TLSHandshakes: func() int64 { return 0 },
+		StageHolds:    func() []timeline.Hold { return nil },
+		HoldLeader:    func(context.Context, messages.ServerID) {},
+		Build:         feature.Build{Version: "0.0.0", ZooKeeper: "3.9.4", Text: "3.9.4-test"},
+		Config:        cfg, Runtime: rt, View: func() *actors.View { return view },
 		Sizes:         func() (int64, int64) { return 1000, 2000 },
 		DiskFree:      func() (int64, error) { return 3000, nil },
 		LastSnap:      func() (messages.Zxid, time.Time, bool) { return 0xabc, time.UnixMilli(stoppedWallMs), true },

@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // confCommand shows the settings that matter for clients and for the disk.
@@ -104,7 +105,7 @@ func runIcfg(env *Environment, _ url.Values) (commandResult, error) {
 	if env.Config.File == "" {
 		return icfgResult{}, nil
 	}
-	return icfgResult{new(SecretsOfCodecs(env.Stages).Hide(env.Config.Text))}, nil
+	return icfgResult{new(access.SecretsOfCodecs(env.Stages).Hide(env.Config.Text))}, nil
 }
 
 // syspCommand shows every setting with the value in effect. In ZooKeeper these are Java's system properties, which is

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // dumpCommand tells when which sessions expire, and which ephemeral nodes they hold.
@@ -48,7 +49,7 @@ func runDump(env *Environment, _ url.Values) (commandResult, error) {
 	if s, ok := env.Ensemble(); ok && s.State != messages.Leading {
 		r.learner, r.sessions = true, env.sessions()
 	} else if v := env.View(); v == nil {
-		return nil, errNotServing
+		return nil, feature.ErrNotServing
 	} else if r.global, err = r.add(env, v.Sessions); err != nil {
 		return nil, err
 	}
@@ -67,7 +68,7 @@ func runDump(env *Environment, _ url.Values) (commandResult, error) {
 
 // add queries a session tracker, adds its sessions to r.Expiry, and returns them grouped by expiry time.
 func (r *dumpResult) add(env *Environment, tracker *actor.PID) (map[int64][]messages.SessionID, error) {
-	report, err := ask[messages.SessionReport](env, tracker, &messages.SessionQuery{})
+	report, err := env.Ask[messages.SessionReport](tracker, &messages.SessionQuery{})
 	if err != nil {
 		return nil, err
 	}

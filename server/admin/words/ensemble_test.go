@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 const testMembers = `server.1=127.0.0.1:23211:23221:participant;127.0.0.1:2181
@@ -123,8 +124,9 @@ func TestEnsembleNotServing(t *testing.T) {
 	env := testEnvironment(t)
 	testBoard(t, env, "looking")
 	for word, want := range map[string]string{
-		"srvr": notServing + "\n", "stat": notServing + "\n", "conf": notServing + "\n", "mntr": notServing + "\n",
-		"dump": notServing + "\n", "isro": "null", "ruok": "imok",
+		"srvr": feature.NotServing + "\n", "stat": feature.NotServing + "\n",
+		"conf": feature.NotServing + "\n", "mntr": feature.NotServing + "\n",
+		"dump": feature.NotServing + "\n", "isro": "null", "ruok": "imok",
 	} {
 		if got := string(AnswerWord(env, word, nil)); got != want {
 			t.Errorf("%s answered %q, want %q", word, got, want)
@@ -167,29 +169,25 @@ func TestObserverReset(t *testing.T) {
 func TestMoveLeader(t *testing.T) {
 	for _, c := range []struct {
 		state, to string
-		can       bool
 		fails     error
 		asked     messages.ServerID
 		want      string // of the error; "": none
 	}{
-		{"leader", "2", true, nil, 2, ""},
-		{"leader", "1", true, nil, 0, ""},
-		{"leader", "2", true, errors.New("it lags behind"), 2, "failed to transfer leadership to server 2: it lags behind"},
-		{"leader", "2", false, nil, 0, "leadership transfer is not supported by this version"},
-		{"leader", "4", true, nil, 0, "server 4 cannot become leader: it is not one of the voters [1 2 3]"},
-		{"leader", "9", true, nil, 0, "server 9 cannot become leader"},
-		{"leader", "two", true, nil, 0, `invalid server id to="two"`},
-		{"leader", "", true, nil, 0, `invalid server id to=""`},
-		{"follower", "2", true, nil, 0, "this server is not the leader; send the request to the leader, server 3"},
-		{"read-only", "2", true, nil, 0, "server is not initialized"},
-		{"looking", "2", true, nil, 0, notServing},
+		{"leader", "2", nil, 2, ""},
+		{"leader", "1", nil, 0, ""},
+		{"leader", "2", errors.New("it lags behind"), 2, "failed to transfer leadership to server 2: it lags behind"},
+		{"leader", "4", nil, 0, "server 4 cannot become leader: it is not one of the voters [1 2 3]"},
+		{"leader", "9", nil, 0, "server 9 cannot become leader"},
+		{"leader", "two", nil, 0, `invalid server id to="two"`},
+		{"leader", "", nil, 0, `invalid server id to=""`},
+		{"follower", "2", nil, 0, "this server is not the leader; send the request to the leader, server 3"},
+		{"read-only", "2", nil, 0, "server is not initialized"},
+		{"looking", "2", nil, 0, feature.NotServing},
 	} {
 		env := testEnvironment(t)
 		testBoard(t, env, c.state)
 		var asked messages.ServerID
-		if c.can {
-			env.MoveLeader = func(_ context.Context, to messages.ServerID) error { asked = to; return c.fails }
-		}
+		env.MoveLeader = func(_ context.Context, to messages.ServerID) error { asked = to; return c.fails }
 		r, err := runCommand(env, moveLeaderCommand, false, url.Values{"to": {c.to}})
 		if asked != c.asked || (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%+v: asked for %d, error %v", c, asked, err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // hashCommand gives a digest of the tree: servers that stand at the same zxid must have the same.
@@ -33,7 +34,7 @@ type treeDigest struct {
 func runHash(env *Environment, _ url.Values) (commandResult, error) {
 	v := env.View()
 	if v == nil {
-		return nil, errNotServing
+		return nil, feature.ErrNotServing
 	}
 	r := hashResult{}
 	v.Tree.Read(func(t *tree.Tree) {

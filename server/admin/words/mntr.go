@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // mntrCommand gives the numbers that monitoring of ZooKeeper reads. What doesn't exist here has no key: a 0 would say that it
@@ -28,7 +29,7 @@ func runMntr(env *Environment, _ url.Values) (commandResult, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := fields{{"version", env.Build.Text}, {"server_state", env.state()}}
+	f := fields{{"version", env.Build.Text}, {"server_state", env.State()}}
 	if s, ok := env.member(); ok {
 		f = append(f, field{"peer_state", s.State.String() + " - " + s.Phase.String()})
 	}
@@ -71,7 +72,7 @@ func (env *Environment) gauges() (fields, error) {
 		return nil, err
 	}
 	m, l := env.Runtime.Metrics, env.latencies()
-	open, limit := fileDescriptors()
+	open, limit := feature.OpenFiles()
 	return append(fields{
 		{"ephemerals_count", facts.Ephemerals},
 		{"num_alive_connections", env.Runtime.Conns.Len()},

@@ -17,7 +17,7 @@ func TestEachNumberOfMntrCounts(t *testing.T) {
 	countAll(reflect.ValueOf(m).Elem())
 	m.SetDropProbability(0.5)
 	env.Runtime.CountOutstanding(7)
-	env.Handshakes = func() int64 { return 7 }
+	env.TLSHandshakes = func() int64 { return 7 }
 	env.Board = &cluster.StatusBoard{}
 	env.Board.PutPeer(cluster.PeerStatus{Looking: 2})
 	r, err := mntrCommand.run(env, nil)

@@ -2,7 +2,6 @@ package words
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/errcode"
-	"github.com/troupekeeper/troupe/server/feature/prefer"
 )
 
 // moveLeaderCommand lets another server lead before work on this one: the ensemble goes on after a moment,
@@ -26,8 +24,6 @@ const moveLeaderArgument = "to"
 // moveLeaderPatience is how long the leader may take for the transfer: the other server must be up to date first. With slow
 // disks, that and the election may each take syncLimit, which is 10 s by default.
 const moveLeaderPatience = 25 * time.Second
-
-var errNoMove = errors.New("leadership transfer is not supported by this version of Troupe")
 
 type moveLeaderResult struct {
 	From messages.ServerID `json:"from"`
@@ -52,25 +48,14 @@ func runMoveLeader(env *Environment, a url.Values) (commandResult, error) {
 	case s.State != messages.Leading:
 		return nil, errcode.NotLeader.Mark(fmt.Errorf("this server is not the leader; send the request to the leader, server %d", s.Leader))
 	case to == s.ID:
-		env.HoldLeader(context.Background(), to, prefer.AfterMove)
+		env.HoldLeader(context.Background(), to)
 		return moveLeaderResult{From: s.ID, To: to}, nil
-	case env.MoveLeader == nil:
-		return nil, errNoMove
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), moveLeaderPatience)
 	defer cancel()
 	if err := env.MoveLeader(ctx, to); err != nil {
 		return nil, fmt.Errorf("failed to transfer leadership to server %d: %w", to, err)
 	}
-	env.HoldLeader(ctx, to, prefer.AfterMove)
+	env.HoldLeader(ctx, to)
 	return moveLeaderResult{From: s.ID, To: to}, nil
-}
-
-// HoldLeader suspends leader.prefer for the given time on a leader and, after a move, on the other members. It logs the leader's failure.
-func (env *Environment) HoldLeader(ctx context.Context, leader messages.ServerID, d time.Duration) {
-	s, _ := env.Ensemble()
-	if err := prefer.Request(ctx, env.Members, s.Features, leader, d); err != nil {
-		env.Runtime.Log.Warn().Err(err).Uint8("leader", uint8(leader)).
-			Msg("failed to suspend leader.prefer on the leader; if that key is set, the leadership may move to a preferred member")
-	}
 }

@@ -67,7 +67,7 @@ func (env *Environment) serverStats() srvrResult {
 		Stats: serverStats{
 			Sent: m.PacketsSent.Load(), Received: m.PacketsReceived.Load(), FsyncSlow: m.FsyncSlow.Load(),
 			ClientResponse: sizes, DataDirSize: snapshots, LogDirSize: logs,
-			State: env.state(), LastZxid: facts.Zxid, Outstanding: max(env.Runtime.Outstanding(), 0),
+			State: env.State(), LastZxid: facts.Zxid, Outstanding: max(env.Runtime.Outstanding(), 0),
 			AvgLatency: l.avg, MaxLatency: l.max, MinLatency: l.min,
 			Connections: int64(env.Runtime.Conns.Len()), AuthFailed: m.AuthFailed.Load(),
 			UptimeMs: env.Uptime().Milliseconds(),

@@ -58,7 +58,7 @@ func runWrites(env *Environment, a url.Values) (commandResult, error) {
 
 func writeReports(env *Environment, ways []timeline.Way) []writeReport {
 	var holds []timeline.Hold
-	if env.StageHolds != nil && len(ways) > 0 {
+	if len(ways) > 0 {
 		holds = env.StageHolds()
 	}
 	reports := make([]writeReport, 0, len(ways))

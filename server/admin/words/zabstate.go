@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // zabCommand tells how far this server has come with the broadcast protocol. It answers also while nobody is served:
@@ -48,7 +49,7 @@ func runZab(env *Environment, _ url.Values) (commandResult, error) {
 	s, ok := env.Ensemble()
 	if !ok {
 		if env.View() == nil {
-			return nil, errNotServing
+			return nil, feature.ErrNotServing
 		}
 		return zabResult{}, nil
 	}

@@ -30,7 +30,7 @@ func unconfirmed(reason any) error {
 func (s *Service) withConfirmTimeout(ctx context.Context, round func(ctx context.Context) error) error {
 	bounded, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer s.o.Clock.After(confirmTimeout, func() { cancel(fmt.Errorf("timed out after %v", confirmTimeout)) }).Stop()
+	defer s.env.Runtime.Clock.After(confirmTimeout, func() { cancel(fmt.Errorf("timed out after %v", confirmTimeout)) }).Stop()
 	switch err := round(bounded); {
 	case err == nil || ctx.Err() != nil:
 		return err
@@ -44,7 +44,7 @@ func (s *Service) withConfirmTimeout(ctx context.Context, round func(ctx context
 // CatchUp returns once this server's tree has every write that was acknowledged before the call. It writes nothing. The error matches
 // ErrNoLeader if this server is not the leader, or if no quorum confirms that.
 func (s *Service) CatchUp(ctx context.Context) error {
-	view := s.o.View()
+	view := s.env.View()
 	if !leads(view) {
 		return unconfirmed("this server is no longer the leader")
 	}
@@ -63,10 +63,10 @@ func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 			if err != nil || view.LastZxid() >= committed {
 				result <- err
 			} else if ctx.Err() == nil {
-				s.o.Clock.After(applyInterval, func() { applied(committed, nil) })
+				s.env.Runtime.Clock.After(applyInterval, func() { applied(committed, nil) })
 			}
 		}
-		s.o.Root.Send(view.Leader, zab.ConfirmLeadership{Done: applied})
+		s.env.Runtime.System.Root.Send(view.Leader, zab.ConfirmLeadership{Done: applied})
 		rejected, err := await(ctx, s, view, result)
 		if err != nil {
 			return err

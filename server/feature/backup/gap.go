@@ -24,7 +24,7 @@ func (s *Schedule) noticePurgedLog(h *lineage.History) {
 	if bucket.IsURL(s.o.Dir) || !h.Detached() {
 		return
 	}
-	if s.service.stillServes(s.copiedIn) || len(s.service.o.Members.IDs()) <= 1 || h.LostHistory() {
+	if s.service.stillServes(s.copiedIn) || len(s.service.env.Members.IDs()) <= 1 || h.LostHistory() {
 		s.noteCut(s.o.Applied())
 	}
 }

@@ -14,10 +14,7 @@ import (
 // pipeline. The log is replayed to its very end, because any transaction in it may have been acknowledged. The backup is built in
 // memory, so that nothing is written to a disk that may be full or failing.
 func (s *Service) TakeIncomplete() (*Stream, error) {
-	if s.o.Store == nil {
-		return nil, errors.New("this server has no data directory to back up")
-	}
-	t, err := s.o.Store.ReadTree()
+	t, err := s.env.Store.ReadTree()
 	if err != nil {
 		return nil, fmt.Errorf("read this server's data: %w", err)
 	}
@@ -25,15 +22,15 @@ func (s *Service) TakeIncomplete() (*Stream, error) {
 		return nil, errors.New("this server has no data to back up: use another member")
 	}
 	state := tree.NewShared(t)
-	h, err := lineage.Open(lineage.Options{FS: s.o.FS, Store: s.o.Store, Upto: t.LastZxid(), Tree: state})
+	h, err := lineage.Open(lineage.Options{FS: s.env.FS, Store: s.env.Store, Upto: t.LastZxid(), Tree: state})
 	if err != nil {
 		return nil, err
 	}
-	info := s.describe(t.Summary(), s.o.Clock.WallMs(), state, h.Timelines)
+	info := s.describe(t.Summary(), s.env.Runtime.Clock.WallMs(), state, h.Timelines)
 	info.Incomplete = true
 	const name = "/incomplete"
 	memory := disk.NewMemFS()
-	if info, err = file.SaveTree(memory, name, t, s.o.Store.Dir().DatabaseID, info); err != nil {
+	if info, err = file.SaveTree(memory, name, t, s.env.Store.Dir().DatabaseID, info); err != nil {
 		return nil, err
 	}
 	f, err := memory.Open(name)

@@ -33,7 +33,7 @@ func (s *Schedule) removeLeftovers(fsys disk.FS, h *lineage.History, now time.Ti
 		switch {
 		case !known || seen.stat != stat: // the modification time alone is no proof, because a file server has its own clock
 			s.sightings[name] = sighting{stat, now}
-		case max(now.Sub(seen.since), now.Sub(stat.ModTime)) >= abandonedAfter || len(s.service.o.Members.IDs()) <= 1:
+		case max(now.Sub(seen.since), now.Sub(stat.ModTime)) >= abandonedAfter || len(s.service.env.Members.IDs()) <= 1:
 			own = append(own, name)
 		default:
 			s.sightings[name] = seen

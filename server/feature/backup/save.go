@@ -58,7 +58,7 @@ const nodeBytes = 100
 // estimate returns the expected size of a backup. The newest snapshot may be much larger if nodes have been deleted since.
 func (s *Schedule) estimate() int64 {
 	_, bytes := s.o.Store.NewestSnapshot()
-	if view := s.service.o.View(); view != nil {
+	if view := s.service.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) { bytes = min(bytes, t.Summary().DataSize+int64(t.Summary().Nodes)*nodeBytes) })
 	}
 	return bytes

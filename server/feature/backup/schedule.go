@@ -214,7 +214,7 @@ type localState struct {
 }
 
 func (s *Schedule) observe() (l localState) {
-	view := s.service.o.View()
+	view := s.service.env.View()
 	if view == nil || !bucket.IsURL(s.o.Dir) || !s.o.Leads() {
 		return l
 	}
@@ -267,7 +267,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		fips140.WithoutEnforcement(func() { bucket.AbortUploads(fsys, s.o.Dir, func(url string) bool { return s.owns(h, url) }) })
 	}
 	if due {
-		view := s.service.o.View()
+		view := s.service.env.View()
 		damaged := s.verifier.damaged()
 		if saved, err = s.save(ctx, fsys); err != nil {
 			return err
@@ -320,7 +320,8 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	if i := slices.IndexFunc(h.Backups, func(b lineage.Backup) bool { return b.Info.Zxid >= s.cut() }); i >= 0 {
 		after = max(after, h.Backups[i].Info.Zxid)
 	}
-	s.copiedIn, s.copier.OnGap = s.service.o.View(), nil
+	s.copiedIn = s.service.env.View()
+	s.copier.OnGap = nil
 	if !bucket.IsURL(s.o.Dir) && !h.Detached() { // a gap is then due to a purge after the scan, and not to a change of the leader
 		s.copier.OnGap = s.noteCut
 	}
@@ -333,7 +334,7 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	s.rolledAt = cmp.Or(s.rolledAt, now)
 	if view := s.copiedIn; bucket.IsURL(s.o.Dir) && now.Sub(s.rolledAt).Abs() >= rollInterval && view != nil && view.Sync != nil {
 		s.rolledAt = now
-		s.service.o.Root.Send(view.Sync, stage.RollLog{})
+		s.service.env.Runtime.System.Root.Send(view.Sync, stage.RollLog{})
 	}
 	return nil
 }
@@ -373,7 +374,7 @@ func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
 // open selects this ensemble's files in the directory. While the server is not serving, the Upto field of the Place is lineage.Unlimited.
 func (s *Schedule) open(fsys disk.FS, cache *lineage.Cache) (archive.Place, *lineage.History, error) {
 	p := archive.Place{FS: fsys, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited, Keys: s.o.Keys}
-	if view := s.service.o.View(); view != nil {
+	if view := s.service.env.View(); view != nil {
 		p.Upto, p.Tree = s.o.Applied(), view.Tree
 	}
 	h, err := history(p, cache)

@@ -7,12 +7,14 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup/archive"
 	"github.com/troupekeeper/troupe/persistence/backup/lineage"
 	"github.com/troupekeeper/troupe/persistence/bucket/buckettest"
 	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 func TestUploadsEndTheSegmentEveryFourHours(t *testing.T) {
@@ -29,7 +31,9 @@ func TestUploadsEndTheSegmentEveryFourHours(t *testing.T) {
 				}
 			}
 		})
-		service := &Service{o: Options{Root: root, View: func() *actors.View { return view }}}
+		service := &Service{env: &feature.Env{
+			Runtime: &engine.Runtime{System: &actor.ActorSystem{Root: root}}, View: func() *actors.View { return view },
+		}}
 		s := NewSchedule(service, ScheduleOptions{FS: fsys, Dir: dir, Store: store})
 		h := &lineage.History{Backups: []lineage.Backup{{Path: "scheduled-20270101T000000Z-0000000000000001-0x1.backup"}}}
 		for hour := range int64(12) {

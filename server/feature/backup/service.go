@@ -11,52 +11,43 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/asynkron/protoactor-go/actor"
-
-	"github.com/troupekeeper/troupe/actors"
-	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/errcode"
-	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
 // callName is the name of the call with which members request a backup from the leader.
 const callName = "backup"
 
-// Options connect a Service to its server.
-type Options struct {
-	Members *members.Calls
-	Root    *actor.RootContext
-	View    func() *actors.View                    // returns nil while the server is not serving
-	Leader  func() (id messages.ServerID, ok bool) // ok is false if there is currently no leader
-	Release string                                 // this server's release
-
-	Store *persistence.Store // if nil, backups record no ensemble id and no timeline
-	FS    disk.FS            // the file system of Store
-	Clock engine.Clock       // nil means the system clock
-}
-
 // Service creates backups. It is safe for concurrent use.
 type Service struct {
-	o         Options
-	timelines sync.Mutex // serializes updates of the timelines in the data directory
-	created   atomic.Int64
+	Keys     *encryption.Keys // of backup.keyFile; nil if that is not set
+	Schedule *Schedule        // set by StartSchedule; nil if backup.dir is not set
+	// HistorySlots limits the requests that read old logs, in this and in other features.
+	HistorySlots feature.Slots
+
+	env                  *feature.Env
+	downloads, storedACL feature.Slots
+	timelines            sync.Mutex // serializes updates of the timelines in the data directory
+	created              atomic.Int64
 }
 
 // Created returns how many complete backups this server has sent as the leader or as a standalone server, scheduled or on request.
 func (s *Service) Created() int64 { return s.created.Load() }
 
 // New creates a server's Service and registers its handlers for calls from other members.
-func New(o Options) *Service {
-	if o.Clock == nil {
-		o.Clock = engine.RealClock()
+func New(env *feature.Env, keys *encryption.Keys) *Service {
+	s := &Service{
+		env: env, Keys: keys, HistorySlots: feature.NewSlots("history reads", 2),
+		downloads: feature.NewSlots("backup downloads", 4), storedACL: feature.NewSlots("reads of the stored data", 1),
 	}
-	s := &Service{o: o}
-	o.Members.Handle(callName, s.serveBackup)
-	members.HandleJSON(o.Members, callTimelines, s.serveTimelines)
+	env.Members.Handle(callName, s.serveBackup)
+	env.Members.Handle(backupFileCall, s.serveBackupFile)
+	members.HandleJSON(env.Members, callTimelines, s.serveTimelines)
+	members.HandleJSON(env.Members, backupListCall, s.serveCatalog)
 	return s
 }
 
@@ -88,7 +79,7 @@ var ErrNoLeader = errcode.NoLeader.Mark(
 func (s *Service) Take(ctx context.Context) (*Stream, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	leader := func() messages.ServerID {
-		if id, ok := s.o.Leader(); ok {
+		if id, ok := s.env.Leader(); ok {
 			return id
 		}
 		return 0
@@ -119,11 +110,11 @@ type takeRequest struct {
 }
 
 func (s *Service) take(ctx context.Context, o takeRequest) (*Stream, error) {
-	leader, ok := s.o.Leader()
+	leader, ok := s.env.Leader()
 	if !ok {
 		return nil, ErrNoLeader
 	}
-	answer, err := s.o.Members.Call(ctx, leader, callName, o, nil)
+	answer, err := s.env.Members.Call(ctx, leader, callName, o, nil)
 	if err != nil {
 		return nil, err
 	}

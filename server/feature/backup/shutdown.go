@@ -41,7 +41,7 @@ type lastRole struct {
 // recordRole notes the server's current role.
 func (s *Schedule) recordRole() {
 	r := &s.role
-	view := s.service.o.View()
+	view := s.service.env.View()
 	if view != nil && view.Role == stage.RoleReadOnly { // its tree may have uncommitted transactions
 		view = nil
 	}
@@ -49,7 +49,7 @@ func (s *Schedule) recordRole() {
 	defer r.mu.Unlock()
 	r.committed = max(r.committed, r.view.LastZxid())
 	r.view = view
-	nowUs := s.service.o.Clock.MonoUs()
+	nowUs := s.service.env.Runtime.Clock.MonoUs()
 	if leads(view) || (view == nil && nowUs < r.dutyEndUs) {
 		r.dutyEndUs = nowUs + successorDelay.Microseconds()
 	}
@@ -81,7 +81,7 @@ func (s *Schedule) Cancel() {
 // saveAfterRestore runs a last check if the data has been restored since the newest backup. The log cannot continue an older one, and only
 // a server that still leads can save another.
 func (s *Schedule) saveAfterRestore() {
-	view := s.service.o.View()
+	view := s.service.env.View()
 	if view == nil || !s.o.Leads() {
 		return
 	}
@@ -111,7 +111,7 @@ func (s *Schedule) finish() {
 	ctx, cancel := context.WithTimeout(context.Background(), finishTimeout-s.cancelTook)
 	defer cancel()
 	idle := s.checks.StopBy(ctx)
-	upto, led, serving := s.role.state(s.service.o.Clock.MonoUs())
+	upto, led, serving := s.role.state(s.service.env.Runtime.Clock.MonoUs())
 	if led || (!serving && upto != 0) { // a follower leaves the archive to its leader
 		err := context.DeadlineExceeded
 		if idle {

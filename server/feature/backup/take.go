@@ -22,7 +22,7 @@ var errPipelineRestarted = errors.New("the server's request pipeline restarted w
 
 // snapshot takes a snapshot if this server is the leader and a quorum confirms that.
 func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info, error) {
-	view := s.o.View()
+	view := s.env.View()
 	if !leads(view) {
 		return nil, file.Info{}, unconfirmed("this server is no longer the leader")
 	}
@@ -35,7 +35,7 @@ func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info
 	}
 	r := &request{done: make(chan outcome, 1)}
 	defer r.abandon()
-	s.o.Root.Send(view.Snapshotter, final.TakeSnapshot{Done: r.finish})
+	s.env.Runtime.System.Root.Send(view.Snapshotter, final.TakeSnapshot{Done: r.finish})
 	o, err := await(ctx, s, view, r.done)
 	if err != nil {
 		return nil, file.Info{}, err
@@ -52,15 +52,13 @@ func leads(view *actors.View) bool {
 
 // describe returns the header of a backup. It takes the membership from the given tree.
 func (s *Service) describe(summary tree.Summary, atMs int64, state *tree.Shared, timelines []file.Timeline) file.Info {
-	info := file.Of(summary, time.UnixMilli(atMs), s.o.Release, "")
+	info := file.Of(summary, time.UnixMilli(atMs), s.env.Build.Version, "")
 	state.Read(func(t *tree.Tree) {
 		if n, ok := t.LookupString(messages.ConfigPath); ok {
 			info.Members = string(n.Data())
 		}
 	})
-	if s.o.Store != nil {
-		info.Ensemble = s.o.Store.EnsembleID()
-	}
+	info.Ensemble = s.env.Store.EnsembleID()
 	if len(timelines) > 0 {
 		info.Timeline = timelines[len(timelines)-1]
 	}
@@ -71,7 +69,7 @@ func (s *Service) describe(summary tree.Summary, atMs int64, state *tree.Shared,
 func await[T any](ctx context.Context, s *Service, view *actors.View, result <-chan T) (value T, err error) {
 	for err == nil {
 		check := make(chan struct{})
-		timer := s.o.Clock.After(watchInterval, func() { close(check) })
+		timer := s.env.Runtime.Clock.After(watchInterval, func() { close(check) })
 		select {
 		case value = <-result:
 			timer.Stop()
@@ -90,7 +88,7 @@ func await[T any](ctx context.Context, s *Service, view *actors.View, result <-c
 
 // stillServes reports whether the view's pipeline is still the server's current one.
 func (s *Service) stillServes(view *actors.View) bool {
-	now := s.o.View()
+	now := s.env.View()
 	return view != nil && now != nil && now.Generation == view.Generation
 }
 

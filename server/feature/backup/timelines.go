@@ -28,7 +28,7 @@ const (
 func (s *Service) TrackTimelines(rt *engine.Runtime) (stop func()) {
 	recorded := -1 // the pipeline generation that was recorded last
 	return feature.StartTask(rt, feature.TaskOptions{Name: "timelines", Interval: trackInterval, Run: func(ctx context.Context) {
-		view := s.o.View()
+		view := s.env.View()
 		if view == nil || view.Role == stage.RoleReadOnly || view.Generation == recorded {
 			return
 		}
@@ -49,18 +49,18 @@ func (s *Service) leaderTimelines(ctx context.Context, view *actors.View) ([]fil
 	if leads(view) {
 		return nil, nil
 	}
-	leader, ok := s.o.Leader()
+	leader, ok := s.env.Leader()
 	if !ok {
 		return nil, ErrNoLeader
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer s.o.Clock.After(trackTimeout, cancel).Stop()
-	return members.Ask[[]file.Timeline](ctx, s.o.Members, leader, callTimelines, nil)
+	defer s.env.Runtime.Clock.After(trackTimeout, cancel).Stop()
+	return members.Ask[[]file.Timeline](ctx, s.env.Members, leader, callTimelines, nil)
 }
 
 func (s *Service) serveTimelines(context.Context, struct{}) ([]file.Timeline, error) {
-	view := s.o.View()
+	view := s.env.View()
 	if !leads(view) {
 		return nil, ErrNoLeader
 	}
@@ -70,15 +70,12 @@ func (s *Service) serveTimelines(context.Context, struct{}) ([]file.Timeline, er
 // recordTimelines returns the timelines that lead to a view's tree, and saves them in the data directory. The backup directory is not
 // read, because it may be on a network file system that hangs.
 func (s *Service) recordTimelines(view *actors.View, fromLeader []file.Timeline) ([]file.Timeline, error) {
-	if s.o.Store == nil {
-		return nil, nil
-	}
 	s.timelines.Lock()
 	defer s.timelines.Unlock()
 	if !s.stillServes(view) { // the timelines of a later role must not be overwritten
 		return nil, errPipelineRestarted
 	}
-	h, err := lineage.Open(lineage.Options{FS: s.o.FS, Store: s.o.Store, Upto: view.LastZxid(), Tree: view.Tree, FromLeader: fromLeader})
+	h, err := lineage.Open(lineage.Options{FS: s.env.FS, Store: s.env.Store, Upto: view.LastZxid(), Tree: view.Tree, FromLeader: fromLeader})
 	if err != nil {
 		return nil, err
 	}

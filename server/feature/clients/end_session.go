@@ -53,7 +53,7 @@ const maxPasses = 200
 
 // Legacy returns the ephemerals that would be deleted with a session, and the sessions that would acquire its locks.
 func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Legacy, error) {
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return nil, ErrNotServing
 	}
@@ -94,7 +94,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 // End closes a session as if it had expired, regardless of which member its client is connected to. It returns once the session and its
 // ephemerals are gone from this server's tree.
 func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, error) {
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil || v.Writes == nil {
 		return nil, ErrNotServing
 	}
@@ -106,7 +106,7 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 	users := usersOf(caller.IDs)
 	operator := cmp.Or(strings.Join(append(users[:min(len(users), 1)], caller.Address), " at "), "the program that embeds the server")
 	decision := engine.ClientEvent{Kind: engine.SessionCondemned, Session: session, Reason: messages.EndOperator, Text: operator}
-	s.o.Runtime.Metrics.Notify(decision)
+	s.env.Runtime.Metrics.Notify(decision)
 	ctx, cancel := context.WithTimeout(ctx, endTimeout)
 	defer cancel()
 	tick := time.NewTicker(pollInterval)
@@ -115,7 +115,7 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 		if n%int(resendInterval/pollInterval) == 0 {
 			s.requestClose(session)
 		}
-		if v := s.o.View(); v != nil {
+		if v := s.env.View(); v != nil {
 			if open, left := sessionState(v.Tree, session); !open && left == 0 {
 				return &Ended{Session: ID(session), Ephemerals: ephemerals}, nil
 			}
@@ -131,9 +131,9 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 // requestClose sends the request that the leader's session tracker sends when a session expires. The request follows the normal write
 // path from any member, so leaders of all releases understand it. The leader drops the request if the session has already ended.
 func (s *Service) requestClose(session messages.SessionID) {
-	if v := s.o.View(); v != nil && v.Writes != nil {
+	if v := s.env.View(); v != nil && v.Writes != nil {
 		end := messages.Request{Session: session, Op: messages.OpCloseSession}
-		s.o.Runtime.System.Root.Send(v.Writes, &messages.Requests{Items: []messages.Request{end}})
+		s.env.Runtime.System.Root.Send(v.Writes, &messages.Requests{Items: []messages.Request{end}})
 	}
 }
 
@@ -148,7 +148,7 @@ func sessionState(shared *tree.Shared, session messages.SessionID) (open bool, e
 // notOpen returns the reason why a session that is not in the tree cannot be ended. A connection alone does not prove that it is a local
 // session, because the connection of a session that has just ended closes a moment later.
 func (s *Service) notOpen(ctx context.Context, session messages.SessionID) error {
-	if !s.o.LocalSessions {
+	if !s.localSessions {
 		return ErrNoSession
 	}
 	if _, err := s.Holder(ctx, session); err == nil {

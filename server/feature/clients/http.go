@@ -1,21 +1,48 @@
 package clients
 
 import (
-	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
-// Answer is a Service method that returns the response document for a request's parameters.
-type Answer func(ctx context.Context, parameters url.Values) (any, error)
+// The console has the same routes under other patterns.
+var (
+	listClients  = adminport.Endpoint[ListRequest, any]{Pattern: "GET /sessions"}
+	getSession   = adminport.Endpoint[PageRequest, any]{Pattern: "GET /sessions/{id}"}
+	getLegacy    = adminport.Endpoint[SessionRequest, any]{Pattern: "GET /sessions/{id}/legacy"}
+	endSession   = adminport.Endpoint[SessionRequest, any]{Pattern: "POST /sessions/{id}/end"}
+	listLocks    = adminport.Endpoint[LocksRequest, any]{Pattern: "GET /locks"}
+	listWatchers = adminport.Endpoint[WatchersRequest, any]{Pattern: "GET /watchers"}
+)
 
-// StatusOf returns the HTTP status for an error from an Answer.
+// Start adds the routes, and starts to record what happens to sessions.
+func (s *Service) Start() feature.Parts {
+	view := feature.Rule{Need: access.Viewer}
+	return feature.Parts{Stop: s.Observe(), Routes: []feature.Route{
+		s.route(listClients, view, s.AnswerList),
+		s.route(getSession, view, s.AnswerSession),
+		s.route(getLegacy, view, s.AnswerLegacy),
+		s.route(listLocks, view, s.AnswerLocks),
+		s.route(listWatchers, view, s.AnswerWatchers),
+		s.route(endSession, feature.Rule{Need: access.Operator, Always: true}, s.AnswerEnd),
+	}}
+}
+
+func (s *Service) route[Q any](e adminport.Endpoint[Q, any], rule feature.Rule, answer func(*feature.Call, Q) (any, error)) feature.Route {
+	return s.env.Handle(e, rule, func(c *feature.Call, q Q) (any, error) {
+		document, err := answer(c, q)
+		return document, feature.Fail(StatusOf(err), err)
+	})
+}
+
+// StatusOf returns the HTTP status for the error of a request.
 func StatusOf(err error) int {
 	switch {
 	case errors.Is(err, messages.ErrBadArguments):
@@ -28,28 +55,6 @@ func StatusOf(err error) int {
 	return http.StatusServiceUnavailable
 }
 
-// Handler adapts an Answer to HTTP. The id parameter may be part of the URL path. write sends the response document. done, if not nil,
-// is called with the outcome.
-func Handler(
-	answer Answer, write func(w http.ResponseWriter, status int, document any), done func(r *http.Request, parameters url.Values, err error),
-) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		parameters := r.URL.Query()
-		if id := r.PathValue("id"); id != "" {
-			parameters.Set("id", id)
-		}
-		document, err := answer(r.Context(), parameters)
-		if done != nil {
-			done(r, parameters, err)
-		}
-		if err != nil {
-			http.Error(w, err.Error(), StatusOf(err))
-			return
-		}
-		write(w, http.StatusOK, document)
-	}
-}
-
 // Watching lists the clients that watch a path.
 type Watching struct {
 	Watchers []Watcher `json:"watchers"`
@@ -57,28 +62,42 @@ type Watching struct {
 	Missing  []Missing `json:"missing"`
 }
 
-// AnswerList lists clients. The parameters are the fields of Query. With group=path, it returns Subtrees instead, after measuring for
-// one second. The parameters are then path, depth, by and limit. With group=events or group=incidents, it returns Stories.
-func (s *Service) AnswerList(ctx context.Context, v url.Values) (any, error) {
-	switch v.Get("group") {
-	case byPath:
-		return s.answerSubtrees(ctx, v)
-	case byEvents, byIncidents:
-		return s.answerStories(ctx, v)
-	}
-	q := Query{
-		By: v.Get("by"), Filter: v.Get("filter"), Address: v.Get("address"), User: v.Get("user"), State: v.Get("state"), Group: v.Get("group"),
-	}
-	var err error
-	if q.Limit, err = number(v, "limit"); err != nil {
-		return nil, err
-	}
-	return s.List(ctx, q)
+// ListRequest has the fields of Query, and those for group=path.
+type ListRequest struct {
+	By      string `param:"by"`
+	Filter  string `param:"filter"`
+	Address string `param:"address"`
+	User    string `param:"user"`
+	State   string `param:"state"`
+	Group   string `param:"group"`
+	Limit   count  `param:"limit" empty:""`
+	Path    string `param:"path"`
+	Depth   string `param:"depth"`
 }
 
-// AnswerWatchers lists the watchers of the path parameter. With below=true, it counts the watches on the path and its descendants.
-func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error) {
-	path := v.Get("path")
+// AnswerList lists clients. With group=path, it returns Subtrees instead, after measuring for one second. With group=events or
+// group=incidents, it returns Stories.
+func (s *Service) AnswerList(c *feature.Call, q ListRequest) (any, error) {
+	switch q.Group {
+	case byPath:
+		return s.answerSubtrees(c.Context(), q)
+	case byEvents, byIncidents:
+		return s.answerStories(c.Context(), q)
+	}
+	query := Query{By: q.By, Filter: q.Filter, Address: q.Address, User: q.User, State: q.State, Group: q.Group, Limit: int(q.Limit)}
+	return s.List(c.Context(), query)
+}
+
+// WatchersRequest selects the watchers of a node.
+type WatchersRequest struct {
+	Path  string `param:"path"`
+	Below string `param:"below"` // "true" counts the watches on the node and its descendants instead
+}
+
+// AnswerWatchers lists the watchers of a node.
+func (s *Service) AnswerWatchers(c *feature.Call, q WatchersRequest) (any, error) {
+	ctx := c.Context()
+	path := q.Path
 	if !messages.ValidPath(path) {
 		return nil, misuse("path must be a node path, such as /app/config")
 	}
@@ -86,7 +105,7 @@ func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error)
 	if !visible.Path(path) {
 		return nil, s.hiddenError(path)
 	}
-	if v.Get("below") == "true" {
+	if q.Below == "true" {
 		return s.Below(ctx, path), nil
 	}
 	list, total, err := s.watchers(ctx, path)
@@ -95,81 +114,82 @@ func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error)
 	return Watching{Watchers: shown, Total: total - len(list) + len(shown), Missing: missing}, err
 }
 
-// AnswerSession describes the session in the id parameter: its client, ephemerals and watches. The parameters "paths" and "watches" are
-// the numbers of ephemerals and watches to skip.
-func (s *Service) AnswerSession(ctx context.Context, v url.Values) (any, error) {
-	id, err := sessionOf(v)
-	if err != nil {
-		return nil, err
-	}
-	paths, err := number(v, "paths")
-	if err != nil {
-		return nil, err
-	}
-	watches, err := number(v, "watches")
-	if err != nil {
-		return nil, err
-	}
-	return s.Session(ctx, id, paths, watches)
+// LocksRequest selects the lock queue at Path or, without one, all queues whose paths contain Filter.
+type LocksRequest struct {
+	Path   string `param:"path"`
+	Filter string `param:"filter"`
 }
 
-// AnswerLocks returns the lock queue of the path parameter. Without a path, it lists all queues whose paths contain the filter
-// parameter.
-func (s *Service) AnswerLocks(ctx context.Context, v url.Values) (any, error) {
-	path := v.Get("path")
-	if path == "" {
-		return s.Lines(ctx, v.Get("filter"))
+// AnswerLocks returns lock queues.
+func (s *Service) AnswerLocks(c *feature.Call, q LocksRequest) (any, error) {
+	if q.Path == "" {
+		return s.Lines(c.Context(), q.Filter)
 	}
-	if !messages.ValidPath(path) {
-		return nil, misuse("invalid path %q: expected a node path, such as /app/lock", path)
+	if !messages.ValidPath(q.Path) {
+		return nil, misuse("invalid path %q: expected a node path, such as /app/lock", q.Path)
 	}
-	return s.Line(ctx, path, access.CallerOf(ctx).IDs)
+	return s.Line(c.Context(), q.Path, c.Caller.IDs)
 }
 
-// AnswerLegacy describes the effects of ending the session in the id parameter.
-func (s *Service) AnswerLegacy(ctx context.Context, v url.Values) (any, error) {
-	id, err := sessionOf(v)
-	if err != nil {
-		return nil, err
-	}
-	return s.Legacy(ctx, id)
+// SessionRequest names a session.
+type SessionRequest struct {
+	ID string `param:"id"`
 }
 
-// AnswerEnd ends the session in the id parameter.
-func (s *Service) AnswerEnd(ctx context.Context, v url.Values) (any, error) {
-	id, err := sessionOf(v)
-	if err != nil {
-		return nil, err
-	}
-	return s.End(ctx, id)
-}
-
-// AuditEnd returns the operation to record in the audit log for an AnswerEnd request.
-func AuditEnd(v url.Values) string {
-	id, err := sessionOf(v)
-	if err != nil {
-		return "endSession"
-	}
-	return "endSession\tsession=" + id.String()
-}
-
-func sessionOf(v url.Values) (messages.SessionID, error) {
+func (q SessionRequest) session() (messages.SessionID, error) {
 	var id ID
-	if err := id.UnmarshalText([]byte(v.Get("id"))); err != nil || id == 0 {
-		return 0, misuse("id must be a session id, such as 0x10000a3f2c40001, not %q", v.Get("id"))
+	if err := id.UnmarshalText([]byte(q.ID)); err != nil || id == 0 {
+		return 0, misuse("id must be a session id, such as 0x10000a3f2c40001, not %q", q.ID)
 	}
 	return messages.SessionID(id), nil
 }
 
-// number parses a non-negative integer parameter. It returns 0 if the parameter is absent.
-func number(v url.Values, name string) (int, error) {
-	text := v.Get(name)
-	if text == "" {
-		return 0, nil
-	}
-	n, err := strconv.ParseUint(text, 10, 31)
+// PageRequest names a session, and the numbers of its ephemerals and watches to skip.
+type PageRequest struct {
+	SessionRequest
+	Paths   count `param:"paths" empty:""`
+	Watches count `param:"watches" empty:""`
+}
+
+// AnswerSession describes a session: its client, ephemerals and watches.
+func (s *Service) AnswerSession(c *feature.Call, q PageRequest) (any, error) {
+	id, err := q.session()
 	if err != nil {
-		return 0, misuse("%s must be a non-negative integer, not %q", name, text)
+		return nil, err
 	}
-	return int(n), nil
+	return s.Session(c.Context(), id, int(q.Paths), int(q.Watches))
+}
+
+// AnswerLegacy describes the effects of ending a session.
+func (s *Service) AnswerLegacy(c *feature.Call, q SessionRequest) (any, error) {
+	id, err := q.session()
+	if err != nil {
+		return nil, err
+	}
+	return s.Legacy(c.Context(), id)
+}
+
+// AnswerEnd ends a session, and records the request in the audit log.
+func (s *Service) AnswerEnd(c *feature.Call, q SessionRequest) (any, error) {
+	id, err := q.session()
+	if err != nil {
+		c.Audit("endSession", true)
+		return nil, err
+	}
+	ended, err := s.End(c.Context(), id)
+	c.Audit("endSession\tsession="+id.String(), err != nil)
+	return ended, err
+}
+
+// count is a parameter that is a non-negative integer.
+type count int
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (c *count) UnmarshalText(text []byte) error {
+	n, err := strconv.ParseUint(string(text), 10, 31)
+	if err != nil {
+		return misuse("must be a non-negative integer")
+	}
+	*c = count(n)
+	return nil
 }

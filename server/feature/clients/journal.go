@@ -44,7 +44,7 @@ type journal struct {
 
 // Observe starts to record and log what happens to clients. It continues until the returned function is called.
 func (s *Service) Observe() (stop func()) {
-	rt := s.o.Runtime
+	rt := s.env.Runtime
 	s.journal.log = rt.Log.With().Str("component", "sessions").Logger()
 	rt.Metrics.ClientObserver.Store(new(s.record))
 	task := feature.StartTask(rt, feature.TaskOptions{Name: "session-log", Interval: time.Second, Run: s.logEnds})
@@ -58,8 +58,9 @@ func (s *Service) Observe() (stop func()) {
 
 // record runs in the actor that has observed the event.
 func (s *Service) record(o engine.ClientEvent) {
-	rt, j := s.o.Runtime, &s.journal
-	e := Event{Kind: o.Kind, AtMs: rt.Clock.WallMs(), Member: s.o.Members.Self(), Text: o.Text, Paths: o.Paths, Held: o.Held}
+	rt := s.env.Runtime
+	j := &s.journal
+	e := Event{Kind: o.Kind, AtMs: rt.Clock.WallMs(), Member: s.env.Members.Self(), Text: o.Text, Paths: o.Paths, Held: o.Held}
 	e.Address = o.Address
 	stats := rt.Conns.Stats(o.Conn)
 	if stats != nil && o.Kind != engine.SessionEnded && o.Kind != engine.ClientFailed {
@@ -140,7 +141,7 @@ func (s *Service) recordDenial(o *engine.ClientEvent, e Event) {
 	if o.Text != "" { // the stage's wrapper logs it
 		return
 	}
-	if line := engine.Limited(s.o.Runtime).On(&s.journal.log, zerolog.InfoLevel, limit); line != nil {
+	if line := engine.Limited(s.env.Runtime).On(&s.journal.log, zerolog.InfoLevel, limit); line != nil {
 		line.Stringer("session", o.Session).Strs("users", e.Users).Str("client", e.Address).Str("op", e.Op).
 			Str("permission", Requirement(o.Op)).Str("path", path).Msg("an ACL denied a request (NoAuth)")
 	}
@@ -159,7 +160,7 @@ func (s *Service) logEnds(ctx context.Context) {
 		return known && !local
 	})
 	n := 0
-	for n < len(ended) && j.lines.Take(endLines, 1, s.o.Runtime.Clock.MonoUs()) {
+	for n < len(ended) && j.lines.Take(endLines, 1, s.env.Runtime.Clock.MonoUs()) {
 		n++
 	}
 	var stories map[messages.SessionID]*Story
@@ -172,7 +173,7 @@ func (s *Service) logEnds(ctx context.Context) {
 			continue
 		}
 		for _, e := range []*Event{story.Evidence.Find(engine.SessionCondemned), story.LastConnection()} {
-			if e != nil && e.Member != s.o.Members.Self() && e.Kind != StillConnected {
+			if e != nil && e.Member != s.env.Members.Self() && e.Kind != StillConnected {
 				j.Add(id, story.TimeoutMs, *e)
 			}
 		}

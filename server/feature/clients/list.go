@@ -71,10 +71,10 @@ func (s *Service) List(ctx context.Context, q Query) (*List, error) {
 
 // unserved adds the sessions that are not connected to any member.
 func (l *List) unserved(s *Service, q *Query, served map[messages.SessionID]bool) {
-	v := s.o.View()
+	v := s.env.View()
 	l.Uncounted = v == nil || v.Role == stage.RoleReadOnly
 	if v == nil {
-		l.Missing = append(l.Missing, Missing{Member: s.o.Members.Self(), Problem: ErrNotServing.Error()})
+		l.Missing = append(l.Missing, Missing{Member: s.env.Members.Self(), Problem: ErrNotServing.Error()})
 		return
 	}
 	state := Gone
@@ -136,14 +136,15 @@ func (s *Service) ownList(ctx context.Context, q Query) (*memberList, error) {
 
 // own lists all clients that are connected to this server.
 func (s *Service) own(ctx context.Context) []Client {
-	conns := s.o.Runtime.Conns.All()
-	now, wall := s.o.Runtime.Clock.MonoUs(), s.o.Runtime.Clock.WallMs()
+	conns := s.env.Runtime.Conns.All()
+	now := s.env.Runtime.Clock.MonoUs()
+	wall := s.env.Runtime.Clock.WallMs()
 	present := &sample{at: now, conns: make(map[messages.ConnID]counts, len(conns))}
 	for _, c := range conns {
 		present.conns[c.ID] = countsOf(c.Stats)
 	}
 	base := s.sampler.next(present)
-	v := s.o.View()
+	v := s.env.View()
 	watches := map[messages.ConnID]int{}
 	if v != nil {
 		if a, err := ask[*final.ConnWatches](ctx, s, v.Final, final.WatchesByConn{}); err == nil {
@@ -154,7 +155,8 @@ func (s *Service) own(ctx context.Context) []Client {
 	for i, conn := range conns {
 		c := &list[i]
 		*c = clientOf(conn.Stats, wall)
-		c.Member, c.Watches = s.o.Members.Self(), watches[conn.ID]
+		c.Member = s.env.Members.Self()
+		c.Watches = watches[conn.ID]
 		at := present.conns[conn.ID]
 		if base != nil {
 			if from, ok := base.conns[conn.ID]; ok {

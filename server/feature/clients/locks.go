@@ -50,7 +50,7 @@ type Lines struct {
 
 // Lines finds lock queues by scanning the ephemerals. It returns only those whose path contains filter.
 func (s *Service) Lines(ctx context.Context, filter string) (*Lines, error) {
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return nil, ErrNotServing
 	}
@@ -115,7 +115,7 @@ func (s *Service) nameClients(ctx context.Context, lists ...[]Place) []Missing {
 // Line returns the queue of a node, in order. The argument who lists the caller's identities. It returns messages.ErrNoAuth
 // unless the caller is an admin or may read the node.
 func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) (*Line, error) {
-	l, err := s.lineOf(at, access.NewFilter(s.o.View(), s.o.Auth, access.Caller{IDs: who, Role: access.CallerOf(ctx).Role}))
+	l, err := s.lineOf(at, access.NewFilter(s.env.View(), s.env.Auth, access.Caller{IDs: who, Role: access.CallerOf(ctx).Role}))
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) 
 
 // lineOf is like Line, but returns all entries and does not look up their clients.
 func (s *Service) lineOf(at string, visible *access.Filter) (*Line, error) {
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return nil, ErrNotServing
 	}

@@ -7,11 +7,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/troupekeeper/troupe/actors"
-	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -35,42 +32,32 @@ const (
 	stageTimeout = time.Second
 )
 
-// Options gives a Service access to its server.
-type Options struct {
-	Members *members.Calls
-	Runtime *engine.Runtime
-	View    func() *actors.View           // returns nil while the server is not serving
-	Status  func() (cluster.Status, bool) // returns false on a standalone server
-	Auth    *auth.Registry
-	// LocalSessions is the setting localSessionsEnabled.
-	LocalSessions bool
-}
-
 // Service reports on the clients of one member and queries the other members. It is safe for concurrent use.
 type Service struct {
-	o       Options
-	sampler sampler
-	meter   meter
-	journal journal
+	env           *feature.Env
+	localSessions bool // localSessionsEnabled is in effect
+	sampler       sampler
+	meter         meter
+	journal       journal
 }
 
-// Start creates a Service and registers its handlers for calls from other members.
-func Start(o Options) *Service {
-	s := &Service{o: o, meter: meter{rt: o.Runtime}}
-	members.HandleJSON(o.Members, callList, s.ownList)
-	members.HandleJSON(o.Members, callLeft, s.ownLeft)
-	members.HandleJSON(o.Members, callWatched, s.ownWatched)
-	members.HandleJSON(o.Members, callWatchers, s.ownWatchers)
-	members.HandleJSON(o.Members, callBelow, s.ownBelow)
-	members.HandleJSON(o.Members, callSubtrees, s.ownSubtrees)
-	members.HandleJSON(o.Members, callSearch, s.ownSearch)
-	members.HandleJSON(o.Members, callEvents, s.ownEvents)
+// New creates a Service and registers its handlers for calls from other members.
+func New(env *feature.Env, localSessions bool) *Service {
+	s := &Service{env: env, localSessions: localSessions, meter: meter{rt: env.Runtime}}
+	members.HandleJSON(env.Members, callList, s.ownList)
+	members.HandleJSON(env.Members, callLeft, s.ownLeft)
+	members.HandleJSON(env.Members, callWatched, s.ownWatched)
+	members.HandleJSON(env.Members, callWatchers, s.ownWatchers)
+	members.HandleJSON(env.Members, callBelow, s.ownBelow)
+	members.HandleJSON(env.Members, callSubtrees, s.ownSubtrees)
+	members.HandleJSON(env.Members, callSearch, s.ownSearch)
+	members.HandleJSON(env.Members, callEvents, s.ownEvents)
 	return s
 }
 
 // visibleTo returns the filter for the caller of a request.
 func (s *Service) visibleTo(ctx context.Context) *access.Filter {
-	return access.NewFilter(s.o.View(), s.o.Auth, access.CallerOf(ctx))
+	return access.NewFilter(s.env.View(), s.env.Auth, access.CallerOf(ctx))
 }
 
 // askAll calls all members. It returns their responses and the members that did not respond.
@@ -78,7 +65,7 @@ func askAll[A any](ctx context.Context, s *Service, name string, q any) (answers
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	missing = []Missing{}
-	for _, a := range members.AskAll[A](ctx, s.o.Members, name, q) {
+	for _, a := range members.AskAll[A](ctx, s.env.Members, name, q) {
 		if a.Err != nil {
 			missing = append(missing, Missing{Member: a.ID, Problem: members.Problem(a.Err, callTimeout)})
 			continue
@@ -96,7 +83,7 @@ func ask[A any](ctx context.Context, s *Service, to *actor.PID, request any) (an
 	ctx, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
-	got, err := s.o.Runtime.System.Root.RequestFuture(to, request, time.Until(deadline)).Result()
+	got, err := s.env.Runtime.System.Root.RequestFuture(to, request, time.Until(deadline)).Result()
 	if err != nil {
 		return answer, fmt.Errorf("%s did not reply: %w", to.Id, err)
 	}
@@ -109,9 +96,9 @@ func ask[A any](ctx context.Context, s *Service, to *actor.PID, request any) (an
 
 // leader returns the server that expires sessions, or false if there is currently none.
 func (s *Service) leader() (messages.ServerID, bool) {
-	now, ok := s.o.Status()
+	now, ok := s.env.Ensemble()
 	if !ok {
-		return s.o.Members.Self(), true
+		return s.env.Members.Self(), true
 	}
 	return now.Leader, now.State != messages.Looking && now.Leader != 0
 }

@@ -53,7 +53,7 @@ func (s *Service) Holder(ctx context.Context, session messages.SessionID) (*Clie
 // Session returns a client with one page of its ephemerals and watches, starting at the given offsets.
 func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths, skipWatches int) (*Session, error) {
 	c, err := s.Holder(ctx, id)
-	if c == nil && s.o.View() == nil { // without a tree, the session may well exist
+	if c == nil && s.env.View() == nil { // without a tree, the session may well exist
 		return nil, ErrNotServing
 	}
 	if c == nil {
@@ -61,7 +61,7 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 	}
 	missing, _ := missingOf(err)
 	a := &Session{Client: *c, Paths: []string{}, Watched: []WatchedPath{}, Missing: missing}
-	if v := s.o.View(); v != nil {
+	if v := s.env.View(); v != nil {
 		v.Tree.Read(func(t *tree.Tree) {
 			a.Ephemerals, _ = t.EphemeralUse(id)
 			a.Paths = append(a.Paths, t.EphemeralPage(id, skipPaths, maxPaths)...)
@@ -75,7 +75,7 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 	// The count of watches may be 0 only because the member was too busy to count them, so every connected session is queried.
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	watched, err := members.Ask[[]WatchedPath](ctx, s.o.Members, c.Member, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})
+	watched, err := members.Ask[[]WatchedPath](ctx, s.env.Members, c.Member, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})
 	if err != nil {
 		a.Missing = append(a.Missing, Missing{Member: c.Member, Problem: members.Problem(err, callTimeout)})
 	}
@@ -97,11 +97,11 @@ type watchedRequest struct {
 // ownWatched returns the paths that a session watches through a connection to this server.
 func (s *Service) ownWatched(ctx context.Context, q watchedRequest) ([]WatchedPath, error) {
 	list := []WatchedPath{}
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return list, nil
 	}
-	for _, c := range s.o.Runtime.Conns.All() {
+	for _, c := range s.env.Runtime.Conns.All() {
 		if c.Stats.Session.Load() != int64(q.Session) {
 			continue
 		}
@@ -143,7 +143,7 @@ func (s *Service) watchers(ctx context.Context, path string) (list []Watcher, to
 
 func (s *Service) ownWatchers(ctx context.Context, path string) (*memberWatchers, error) {
 	m := &memberWatchers{Watchers: []Watcher{}}
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return m, nil
 	}
@@ -153,8 +153,8 @@ func (s *Service) ownWatchers(ctx context.Context, path string) (*memberWatchers
 	}
 	m.Total = a.Total
 	conns := map[messages.ConnID]Client{}
-	for _, c := range s.o.Runtime.Conns.All() {
-		conns[c.ID] = clientOf(c.Stats, s.o.Runtime.Clock.WallMs())
+	for _, c := range s.env.Runtime.Conns.All() {
+		conns[c.ID] = clientOf(c.Stats, s.env.Runtime.Clock.WallMs())
 	}
 	for _, w := range a.Watches {
 		c, ok := conns[w.Conn]
@@ -162,7 +162,7 @@ func (s *Service) ownWatchers(ctx context.Context, path string) (*memberWatchers
 			m.Total-- // the connection has just closed
 			continue
 		}
-		c.Member = s.o.Members.Self()
+		c.Member = s.env.Members.Self()
 		m.Watchers = append(m.Watchers, Watcher{Client: c, Path: w.Path, Kinds: w.Kinds})
 	}
 	return m, nil

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors"
-	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -26,9 +26,7 @@ func TestSessionReportsMissingWatches(t *testing.T) {
 	members.HandleJSON(calls, callWatched, func(context.Context, watchedRequest) ([]WatchedPath, error) {
 		return nil, errors.New("overloaded")
 	})
-	s := &Service{o: Options{
-		Members: calls, View: func() *actors.View { return nil }, Status: func() (cluster.Status, bool) { return cluster.Status{}, false },
-	}}
+	s := &Service{env: &feature.Env{Members: calls, View: func() *actors.View { return nil }}}
 	got, err := s.Session(t.Context(), session, 0, 0)
 	if err != nil || len(got.Missing) != 1 || !strings.Contains(got.Missing[0].Problem, "overloaded") {
 		t.Errorf("got %+v, %v; want one missing member", got, err)

@@ -3,7 +3,6 @@ package clients
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -39,13 +38,15 @@ func (s *Service) ownSearch(_ context.Context, q searchRequest) ([]messages.Sess
 
 // ownEvents returns this member's evidence about sessions, including their open connections.
 func (s *Service) ownEvents(_ context.Context, ids []messages.SessionID) (Report, error) {
-	rt, wanted := s.o.Runtime, map[messages.SessionID]bool{}
+	rt := s.env.Runtime
+	wanted := map[messages.SessionID]bool{}
 	for _, id := range ids {
 		wanted[id] = true
 	}
 	conns := rt.Conns.All() // precedes the journal, which a connection enters before it leaves the table
 	report := s.journal.Report(ids)
-	report.Member, report.StartedMs = s.o.Members.Self(), rt.StartedMs
+	report.Member = s.env.Members.Self()
+	report.StartedMs = rt.StartedMs
 	for _, c := range conns {
 		if id := messages.SessionID(c.Stats.Session.Load()); wanted[id] {
 			e := Event{Kind: StillConnected, AtMs: rt.Clock.WallMs(), Member: report.Member}
@@ -73,18 +74,15 @@ func (s *Service) stories(ctx context.Context, ids []messages.SessionID) (map[me
 
 // answerStories finds sessions. The parameter state is ended or denied. The parameter filter is a user, an address, a path or a session
 // id, and with a session id or group=incidents, state is optional.
-func (s *Service) answerStories(ctx context.Context, v url.Values) (*Stories, error) {
-	kind, filter := engine.ClientEventKind(v.Get("state")), v.Get("filter")
-	limit, err := number(v, "limit")
-	if err != nil {
-		return nil, err
-	}
-	limit = min(cmp.Or(limit, defaultRows), maxRows)
+func (s *Service) answerStories(ctx context.Context, v ListRequest) (*Stories, error) {
+	kind := engine.ClientEventKind(v.State)
+	filter := v.Filter
+	limit := min(cmp.Or(int(v.Limit), defaultRows), maxRows)
 	var one ID
 	byID := strings.HasPrefix(filter, "0x") && one.UnmarshalText([]byte(filter)) == nil && one != 0
-	summary := v.Get("group") == byIncidents && !byID
+	summary := v.Group == byIncidents && !byID
 	if kind != engine.SessionEnded && kind != engine.ClientDenied && (kind != "" || (!byID && !summary)) {
-		return nil, misuse("invalid state %q for group=%s: use %s or %s", kind, v.Get("group"), engine.SessionEnded, engine.ClientDenied)
+		return nil, misuse("invalid state %q for group=%s: use %s or %s", kind, v.Group, engine.SessionEnded, engine.ClientDenied)
 	}
 	kinds := []engine.ClientEventKind{kind}
 	if summary && kind != engine.ClientDenied {

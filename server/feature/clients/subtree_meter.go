@@ -95,7 +95,7 @@ func (s *Service) ownSubtrees(ctx context.Context, q subtreeQuery) (*Subtrees, e
 	own := &Subtrees{}
 	watches := newSubtreeTable(q.Path, q.Depth, func(u usage) int64 { return u.watches })
 	if err := s.countWatches(ctx, watches); err != nil {
-		own.Missing = []Missing{{Member: s.o.Members.Self(), Problem: "only some of its watches were counted: " + err.Error()}}
+		own.Missing = []Missing{{Member: s.env.Members.Self(), Problem: "only some of its watches were counted: " + err.Error()}}
 	}
 	select {
 	case <-traffic.done:
@@ -119,7 +119,7 @@ func (s *Service) ownSubtrees(ctx context.Context, q subtreeQuery) (*Subtrees, e
 }
 
 func (s *Service) countWatches(ctx context.Context, table *subtreeTable) error {
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return nil
 	}

@@ -26,7 +26,7 @@ func (s *Service) Below(ctx context.Context, path string) *Below {
 }
 
 func (s *Service) ownBelow(ctx context.Context, path string) (*Below, error) {
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return &Below{}, nil
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -72,18 +71,20 @@ func (q *subtreeQuery) check() error {
 }
 
 // answerSubtrees lists the busiest subtrees. The parameters are path, depth, by and limit.
-func (s *Service) answerSubtrees(ctx context.Context, v url.Values) (any, error) {
-	for _, name := range []string{"filter", "address", "user", "state"} {
-		if v.Get(name) != "" {
-			return nil, misuse("the parameter %s selects clients and cannot be combined with group=path", name)
+func (s *Service) answerSubtrees(ctx context.Context, v ListRequest) (any, error) {
+	if cmp.Or(v.Filter, v.Address, v.User, v.State) != "" {
+		return nil, misuse("the parameters filter, address, user and state select clients and cannot be combined with group=path")
+	}
+	q := subtreeQuery{Path: cmp.Or(v.Path, messages.RootPath), By: cmp.Or(v.By, "requests"), Depth: defaultDepth}
+	limit := int(v.Limit)
+	if v.Depth != "" {
+		var depth count
+		if err := depth.UnmarshalText([]byte(v.Depth)); err != nil {
+			return nil, misuse("invalid depth %q: %v", v.Depth, err)
 		}
+		q.Depth = int(depth)
 	}
-	q := subtreeQuery{Path: cmp.Or(v.Get("path"), messages.RootPath), By: cmp.Or(v.Get("by"), "requests"), Depth: defaultDepth}
-	limit, err := number(v, "limit")
-	if err == nil && v.Get("depth") != "" {
-		q.Depth, err = number(v, "depth")
-	}
-	if err = cmp.Or(err, q.check()); err != nil {
+	if err := q.check(); err != nil {
 		return nil, err
 	}
 	if !s.visibleTo(ctx).PastPath(q.Path) { // the totals would confirm a guessed name
@@ -108,7 +109,7 @@ func (s *Service) answerSubtrees(ctx context.Context, v url.Values) (any, error)
 
 // hiddenError returns the error for a path that the caller may not see.
 func (s *Service) hiddenError(path string) error {
-	if s.o.View() == nil { // the ACLs are unknown
+	if s.env.View() == nil { // the ACLs are unknown
 		return ErrNotServing
 	}
 	return fmt.Errorf("cannot show %s: an ancestor may not be listed or does not exist: %w", path, messages.ErrNoAuth)
@@ -120,7 +121,7 @@ func (s *Service) sumSubtrees(ctx context.Context, q subtreeQuery) (*Subtrees, m
 	defer cancel()
 	sum := &Subtrees{Total: Subtree{Path: q.Path}, Subtrees: []Subtree{}, Depth: q.Depth, Missing: []Missing{}}
 	all := map[string]*Subtree{}
-	for _, a := range members.AskAll[Subtrees](ctx, s.o.Members, callSubtrees, q) {
+	for _, a := range members.AskAll[Subtrees](ctx, s.env.Members, callSubtrees, q) {
 		if a.Err != nil {
 			sum.Missing = append(sum.Missing, Missing{Member: a.ID, Problem: members.Problem(a.Err, subtreesTimeout)})
 			continue

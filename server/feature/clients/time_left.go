@@ -25,7 +25,7 @@ func (s *Service) addTimeLeft(ctx context.Context, list []Client) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	left, err := members.Ask[[]int64](ctx, s.o.Members, leader, callLeft, ids)
+	left, err := members.Ask[[]int64](ctx, s.env.Members, leader, callLeft, ids)
 	if err != nil || len(left) != len(ids) {
 		return // a nil LeftMs means that the time is unknown
 	}
@@ -46,7 +46,7 @@ func (s *Service) addTimeLeft(ctx context.Context, list []Client) {
 
 // ownLeft returns the milliseconds until each session expires, or notTracked for sessions that this server does not track.
 func (s *Service) ownLeft(ctx context.Context, ids []ID) ([]int64, error) {
-	v := s.o.View()
+	v := s.env.View()
 	if v == nil {
 		return nil, ErrNotServing
 	}
@@ -59,7 +59,7 @@ func (s *Service) ownLeft(ctx context.Context, ids []ID) ([]int64, error) {
 	for i, id := range ids {
 		wanted[messages.SessionID(id)], left[i] = i, notTracked
 	}
-	now := engine.MonoMs(s.o.Runtime.Clock)
+	now := engine.MonoMs(s.env.Runtime.Clock)
 	for _, b := range report.Buckets {
 		for _, id := range b.Sessions {
 			if i, ok := wanted[id]; ok && b.Deadline != 0 {

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -21,9 +20,8 @@ const (
 	maxStreams      = 64                     // concurrent streams; each needs a session
 	changesInterval = 200 * time.Millisecond // minimum time between two lines
 	// changesRest is the ratio of a stream's idle time to its working time. It limits the cost of reading a long log.
-	changesRest         = 20
-	changesIdle         = 5 * time.Second  // after this idle time, an empty line is sent as a heartbeat; see stallMs in web/lib/api.js
-	changesWriteTimeout = 20 * time.Second // a reader that stalls for this long is disconnected
+	changesRest = 20
+	changesIdle = 5 * time.Second // after this idle time, an empty line is sent as a heartbeat; see stallMs in web/lib/api.js
 )
 
 // ChangesLine is one line of the change stream. An empty line is a heartbeat.
@@ -54,11 +52,11 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 			defer func() { <-s.streams }()
 			c, seen, err = s.watchBelow(ctx, path, access.CallerOf(r.Context()))
 		default:
-			err = &problem{http.StatusServiceUnavailable, errors.New("too many change streams are open on this server: use another member")}
+			err = feature.Fail(http.StatusServiceUnavailable, errors.New("too many change streams are open on this server: use another member"))
 		}
 	}
 	if err != nil {
-		writeJSON(w, statusOf(err), failureOf(r, err))
+		writeFailure(w, r, err)
 		return
 	}
 	defer func() {
@@ -68,8 +66,7 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 			_ = c.Close() // on failure, the session expires after its timeout
 		}
 	}()
-	feature.SetContentType(w, "application/x-ndjson")
-	s.streamChanges(ctx, w, path, seen, c)
+	s.streamChanges(ctx, s.env.NewCall(w, r), path, seen, c)
 }
 
 // watchBelow opens a session with a recursive watch on path. It receives events only for nodes that the user may read.
@@ -89,15 +86,13 @@ func (s *Service) watchBelow(ctx context.Context, path string, caller access.Cal
 }
 
 // streamChanges writes a line whenever there are new events. If the reader cannot keep up, events are dropped.
-func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, path string, seen *eventBuffer, c *client.Client) {
-	out, control := json.NewEncoder(w), http.NewResponseController(w)
+func (s *Service) streamChanges(ctx context.Context, call *feature.Call, path string, seen *eventBuffer, c *client.Client) {
 	known := authorCache{}
 	line := &ChangesLine{}
 	ready := seen.ready // nil while the stream rests, when it sends only heartbeats
 	var rested <-chan time.Time
 	for c.Err() == nil {
-		_ = control.SetWriteDeadline(time.Now().Add(changesWriteTimeout)) // if deadlines are unsupported, a disconnect is still detected
-		if line != nil && (out.Encode(line) != nil || control.Flush() != nil) {
+		if line != nil && call.Send(line) != nil {
 			return
 		}
 		select {

@@ -41,7 +41,7 @@ func (p authorCache) annotate(ctx context.Context, s *Service, list []history.Ch
 	var all sync.WaitGroup
 	for i, id := range asked {
 		all.Go(func() {
-			if c, _ := s.env.Clients.Holder(ctx, id); c != nil { // sessions on a stalled member remain unknown
+			if c, _ := s.clients.Holder(ctx, id); c != nil { // sessions on a stalled member remain unknown
 				found[i] = author{user: strings.Join(c.Users, ", "), address: c.Address}
 				if c.Via != "" {
 					found[i].address += " (" + c.Via + ")"

@@ -1,22 +1,21 @@
 package console
 
 import (
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/clients"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // ofClients adapts a handler of package clients.
-func ofClients(answer clients.Answer) func(*Request) (any, error) {
-	return func(r *Request) (any, error) {
-		a, err := answer(r.Context(), r.URL.Query())
-		if err != nil {
-			return nil, &problem{clients.StatusOf(err), err}
+func ofClients[Q any](answer func(*feature.Call, Q) (any, error)) func(*Request) (any, error) {
+	return func(r *Request) (document any, err error) {
+		q, err := adminport.Endpoint[Q, any]{}.Parse(r.Request)
+		if err == nil {
+			document, err = answer(r.Call, q)
 		}
-		return a, nil
+		if err != nil {
+			return nil, feature.Fail(clients.StatusOf(err), err)
+		}
+		return document, nil
 	}
-}
-
-func (s *Service) endSession(r *Request) (any, error) {
-	a, err := ofClients(s.env.Clients.AnswerEnd)(r)
-	s.env.Audit.Operator(r.Caller.IDs, r.Caller.Address, clients.AuditEnd(r.URL.Query()), err != nil)
-	return a, err
 }

@@ -2,18 +2,27 @@ package console
 
 import (
 	"context"
+	"io/fs"
 	"net/http"
+	"os"
+	"strings"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/history"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/clients"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // Service handles the console's requests. It is safe for concurrent use.
 type Service struct {
-	env         *words.Environment
+	env         *feature.Env
 	status      *status.Collector
+	clients     *clients.Service
+	pages       fs.FS // the manual in Markdown; nil if the binary has none
+	dial        Dialer
 	sessions    sessions
 	overviews   overviews
 	streams     chan struct{} // a semaphore that limits the change streams
@@ -23,44 +32,54 @@ type Service struct {
 	end         context.CancelFunc
 }
 
-// Start creates a server's console service. The caller must Close it.
-func Start(env *words.Environment, collector *status.Collector) *Service {
-	s := &Service{env: env, status: collector, streams: make(chan struct{}, maxStreams), tail: history.NewTail()}
+// Dialer is like feature.Env.Connect, for a session whose watch events are passed to onEvent.
+type Dialer func(ctx context.Context, address string, ids []messages.Identity, onEvent func(client.Event)) (*client.Client, error)
+
+// Start starts the console, if it is enabled. When it stops, it closes the sessions of its users and ends all streaming responses.
+func Start(env *feature.Env, collector *status.Collector, connected *clients.Service, dial Dialer, manual fs.FS) feature.Parts {
+	if !env.Config.Console.Enabled {
+		return feature.Parts{}
+	}
+	s := &Service{
+		env: env, status: collector, clients: connected, pages: manual, dial: dial,
+		streams: make(chan struct{}, maxStreams), tail: history.NewTail(),
+	}
 	s.comparisons.slots = make(chan struct{}, maxComparisons)
 	s.sessions.connect, s.sessions.awaitLeader = s.connect, s.awaitLeader
 	s.life, s.end = context.WithCancel(context.Background())
-	return s
-}
-
-// Close closes the sessions of all console users and ends all streaming responses.
-func (s *Service) Close() {
-	if s != nil {
-		s.end()
-		s.sessions.close()
+	routes := s.routes()
+	machine, _ := os.Hostname() // IP addresses still work without a host name
+	for i := range routes {
+		r := &routes[i]
+		r.SameOrigin = r.RuleFor == nil // other origins may link to the static files
+		if r.SameOrigin && !env.Config.AdminAccess.Required {
+			r.Handler = access.OnlySafeNames(env.Config.Admin, machine, r.Handler)
+		}
 	}
+	return feature.Parts{Routes: routes, Stop: s.stop}
 }
 
-// Route is one HTTP route of the console. Package admin authorizes each request before it calls the handler.
-type Route struct {
-	Pattern string      // an http.ServeMux pattern with a method
-	Need    access.Role // the role required if the port has access control
-	// If Guarded is set, the role is required even if the port has no access control.
-	Guarded bool
-	Open    bool // the route is a static file, so other origins may link to it
-	Handler http.HandlerFunc
-	// Parameters lists the query parameters that a POST may have.
-	Parameters []string
+func (s *Service) stop() {
+	s.end()
+	s.sessions.close()
 }
 
-// Routes returns all routes of the console.
-func (s *Service) Routes() []Route {
-	c := s.env.Clients
+// staticRule lets a browser without credentials load the console's files, which contain the login form and no data.
+func staticRule(r *http.Request) access.Rule {
+	if strings.HasPrefix(r.UserAgent(), "Mozilla/") && r.Header.Get("Authorization") == "" {
+		return access.Rule{Need: access.Nobody}
+	}
+	return access.Rule{Need: access.Viewer, Exempt: access.Everyone}
+}
+
+func (s *Service) routes() []feature.Route {
+	c := s.clients
 	searches := make(chan struct{}, maxSearches)
 	find := func(w http.ResponseWriter, r *http.Request) { s.find(w, r, searches) }
-	return []Route{
-		{Pattern: "GET /{$}", Need: access.Viewer, Open: true, Handler: page},
-		{Pattern: "GET /console/{page}", Need: access.Viewer, Open: true, Handler: page},
-		{Pattern: "GET /console/web/{file...}", Need: access.Viewer, Open: true, Handler: file},
+	return []feature.Route{
+		{Pattern: "GET /{$}", Need: access.Viewer, RuleFor: staticRule, Handler: page},
+		{Pattern: "GET /console/{page}", Need: access.Viewer, RuleFor: staticRule, Handler: page},
+		{Pattern: "GET /console/web/{file...}", Need: access.Viewer, RuleFor: staticRule, Handler: file},
 
 		{Pattern: "GET /console/api/me", Need: access.Viewer, Handler: s.answer(s.me)},
 		{Pattern: "GET /console/api/children", Need: access.Viewer, Handler: s.answer(s.children)},
@@ -83,15 +102,15 @@ func (s *Service) Routes() []Route {
 		{Pattern: "GET /console/api/actors", Need: access.Viewer, Handler: s.answer(s.actors)},
 
 		{Pattern: "GET /console/api/manual", Need: access.Viewer, Handler: s.answer(s.manual)},
-		{Pattern: "GET /console/manual/{picture}", Need: access.Viewer, Open: true, Handler: s.picture},
+		{Pattern: "GET /console/manual/{picture}", Need: access.Viewer, RuleFor: staticRule, Handler: s.picture},
 		{Pattern: "GET /console/api/settings", Need: access.Viewer, Handler: s.answer(s.settings)},
 
 		{Pattern: "GET /console/api/clients", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerList))},
 		{Pattern: "GET /console/api/watchers", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerWatchers))},
-		{Pattern: "GET /console/api/locks", Need: access.Viewer, Handler: s.answer(s.withLabels(c.AnswerLocks))},
+		{Pattern: "GET /console/api/locks", Need: access.Viewer, Handler: s.answer(s.withLabels(ofClients(c.AnswerLocks)))},
 		{Pattern: "GET /console/api/session", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerSession))},
-		{Pattern: "GET /console/api/session/legacy", Need: access.Viewer, Handler: s.answer(s.withLabels(c.AnswerLegacy))},
-		{Pattern: "POST /console/api/session/end", Need: access.Operator, Guarded: true, Handler: s.change(s.endSession),
+		{Pattern: "GET /console/api/session/legacy", Need: access.Viewer, Handler: s.answer(s.withLabels(ofClients(c.AnswerLegacy)))},
+		{Pattern: "POST /console/api/session/end", Need: access.Operator, Always: true, Handler: s.change(ofClients(c.AnswerEnd)),
 			Parameters: []string{"id"}},
 
 		// Each route of a member's page requires the same role as the admin route that offers the same: the command slow_writes, the

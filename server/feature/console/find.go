@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"strconv"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature"
-	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
@@ -53,9 +51,9 @@ type Searched struct {
 
 // find streams JSON lines (application/x-ndjson) until it has searched the whole subtree or the page disconnects.
 func (s *Service) find(w http.ResponseWriter, r *http.Request, slots chan struct{}) {
-	f := &search{r: &Request{r, access.CallerOf(r.Context()), s}, w: w, control: http.NewResponseController(w), limit: maxResults}
+	f := &search{r: &Request{s.env.NewCall(w, r), s}, w: w, control: http.NewResponseController(w), limit: maxResults}
 	if err := f.run(r.Context(), slots); err != nil && !f.started {
-		s.answer(func(*Request) (any, error) { return nil, err })(w, r)
+		writeFailure(w, r, err)
 	}
 }
 
@@ -90,7 +88,7 @@ func (f *search) run(ctx context.Context, slots chan struct{}) error {
 		Least: q.Get("least"), Most: q.Get("most"), Newer: q.Get("newer"), Older: q.Get("older"),
 	}
 	if f.what, err = words.Find(time.Now()); err != nil {
-		return &problem{http.StatusBadRequest, err}
+		return feature.Fail(http.StatusBadRequest, err)
 	}
 	if text := q.Get("limit"); text != "" {
 		if f.limit, err = strconv.Atoi(text); err != nil || f.limit < 1 || f.limit > maxResults {
@@ -101,7 +99,7 @@ func (f *search) run(ctx context.Context, slots chan struct{}) error {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
 	case <-time.After(searchQueueTimeout):
-		return &problem{http.StatusServiceUnavailable, fmt.Errorf("cannot search now: %d other searches are running; try again", maxSearches)}
+		return feature.Failf(http.StatusServiceUnavailable, "cannot search now: %d other searches are running; try again", maxSearches)
 	case <-ctx.Done():
 		return nil
 	}

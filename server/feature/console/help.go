@@ -16,15 +16,15 @@ type ManualPage struct {
 // manual returns all pages in one response, because they are short and the browser searches them.
 func (s *Service) manual(*Request) (any, error) {
 	pages := []ManualPage{}
-	if s.env.Manual == nil {
+	if s.pages == nil {
 		return pages, nil
 	}
-	files, err := fs.Glob(s.env.Manual, "*.md")
+	files, err := fs.Glob(s.pages, "*.md")
 	if err != nil {
 		return nil, err
 	}
 	for _, file := range files {
-		text, err := fs.ReadFile(s.env.Manual, file)
+		text, err := fs.ReadFile(s.pages, file)
 		if err != nil {
 			return nil, err
 		}
@@ -36,8 +36,8 @@ func (s *Service) manual(*Request) (any, error) {
 // picture serves an image of the manual.
 func (s *Service) picture(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("picture")
-	if s.env.Manual != nil && path.Ext(name) == ".png" {
-		if data, err := fs.ReadFile(s.env.Manual, name); err == nil {
+	if s.pages != nil && path.Ext(name) == ".png" {
+		if data, err := fs.ReadFile(s.pages, name); err == nil {
 			serve(w, r, name, data)
 			return
 		}

@@ -17,9 +17,9 @@ import (
 const maxLabelBytes = 200
 
 // withLabels adapts a handler of package clients that returns lock queues, and adds the name of each participant.
-func (s *Service) withLabels(answer clients.Answer) func(*Request) (any, error) {
+func (s *Service) withLabels(answer func(*Request) (any, error)) func(*Request) (any, error) {
 	return func(r *Request) (any, error) {
-		document, err := ofClients(answer)(r)
+		document, err := answer(r)
 		visible := access.NewFilter(s.env.View(), s.env.Auth, r.Caller)
 		switch d := document.(type) {
 		case *clients.Line:

@@ -2,8 +2,6 @@ package console
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -11,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/prefer"
 	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/internal/access"
@@ -40,7 +39,7 @@ func ofMember[T any](what string, query func(context.Context, messages.ServerID)
 		}
 		response, err := query(r.Context(), id)
 		if err != nil {
-			return nil, &problem{http.StatusBadGateway, fmt.Errorf("cannot get the %s of %s: %w", what, text.Server(id), err)}
+			return nil, feature.Failf(http.StatusBadGateway, "cannot get the %s of %s: %w", what, text.Server(id), err)
 		}
 		return response, nil
 	}
@@ -54,7 +53,7 @@ func (r *Request) memberID(key string) (messages.ServerID, error) {
 		return 0, badRequest("invalid server id %s=%q: the members are %v", key, text, ids)
 	}
 	if !slices.Contains(ids, messages.ServerID(id)) {
-		return 0, &problem{http.StatusNotFound, fmt.Errorf("server %d is not a member: the members are %v", id, ids)}
+		return 0, feature.Failf(http.StatusNotFound, "server %d is not a member: the members are %v", id, ids)
 	}
 	return messages.ServerID(id), nil
 }
@@ -73,12 +72,12 @@ func (s *Service) transferLeadership(r *Request) (any, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), transferTimeout)
 	defer cancel()
 	done, err := move.Request(ctx, s.env.Members)
-	s.env.Audit.Operator(r.Caller.IDs, r.Caller.Address, "move_leader", err != nil)
+	r.Audit("move_leader", err != nil)
 	if err != nil {
-		return nil, &problem{http.StatusConflict, fmt.Errorf("server %d: %s. Check which server is the leader before you try again",
-			move.From, members.Problem(err, transferTimeout))}
+		return nil, feature.Failf(http.StatusConflict, "server %d: %s. Check which server is the leader before you try again",
+			move.From, members.Problem(err, transferTimeout))
 	}
-	s.env.HoldLeader(ctx, done.To, prefer.AfterMove)
+	prefer.HoldLeader(ctx, s.env, done.To, prefer.AfterMove)
 	s.overviews.mu.Lock()
 	defer s.overviews.mu.Unlock()
 	s.overviews.last = nil // it names the former leader
@@ -87,7 +86,7 @@ func (s *Service) transferLeadership(r *Request) (any, error) {
 
 func requestedMove(r *Request) (move probes.Move, err error) {
 	if r.s.env.Board == nil {
-		return move, &problem{http.StatusConflict, errors.New("this server is standalone: there is no other server to transfer leadership to")}
+		return move, feature.Failf(http.StatusConflict, "this server is standalone: there is no other server to transfer leadership to")
 	}
 	if move.From, err = r.memberID("from"); err != nil || !r.URL.Query().Has("to") {
 		return move, err

@@ -2,13 +2,13 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
@@ -114,8 +114,8 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 func checkACLVersion(ctx context.Context, c *client.Client, q *Rights) error {
 	stat, err := c.Exists(ctx, q.Path)
 	if err == nil && stat.Aversion != *q.Version {
-		err = &problem{http.StatusConflict,
-			fmt.Errorf("another client has changed the ACL of %s: reload it and try again (%w)", q.Path, messages.ErrBadVersion)}
+		err = feature.Failf(http.StatusConflict,
+			"another client has changed the ACL of %s: reload it and try again (%w)", q.Path, messages.ErrBadVersion)
 	}
 	return err
 }

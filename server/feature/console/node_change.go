@@ -2,13 +2,13 @@ package console
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // Write is a page's request to set a node's value.
@@ -47,8 +47,8 @@ func (s *Service) setNode(r *Request) (any, error) {
 // fits rejects a value so large that the server would close the connection.
 func (s *Service) fits(path string, data []byte) error {
 	if limit := s.maxValueSize(path); int64(len(data)) > limit {
-		return &problem{http.StatusRequestEntityTooLarge,
-			fmt.Errorf("the value is %d bytes, but the limit for %s is %d: see jute.maxbuffer", len(data), path, limit)}
+		return feature.Failf(http.StatusRequestEntityTooLarge,
+			"the value is %d bytes, but the limit for %s is %d: see jute.maxbuffer", len(data), path, limit)
 	}
 	return nil
 }
@@ -75,8 +75,8 @@ func (r *Request) denied(err error, what, path string) error {
 	if !errors.Is(err, messages.ErrNoAuth) {
 		return err
 	}
-	return &problem{http.StatusForbidden, fmt.Errorf("you may not %s %s: its ACL does not grant that permission to %s (%w)",
-		what, path, strings.Join(r.users(), ", "), err)}
+	return feature.Failf(http.StatusForbidden, "you may not %s %s: its ACL does not grant that permission to %s (%w)",
+		what, path, strings.Join(r.users(), ", "), err)
 }
 
 // Creation is a page's request to create a node.
@@ -141,9 +141,9 @@ func (s *Service) createNode(r *Request) (any, error) {
 	created, err := c.CreateWith(r.Context(), q.Path, q.Data, o)
 	switch {
 	case errors.Is(err, messages.ErrNoNode):
-		return nil, &problem{http.StatusNotFound, fmt.Errorf("%s does not exist: create it first (%w)", messages.ParentPath(q.Path), err)}
+		return nil, feature.Failf(http.StatusNotFound, "%s does not exist: create it first (%w)", messages.ParentPath(q.Path), err)
 	case errors.Is(err, messages.ErrUnimplemented) && q.Kind == "ttl":
-		return nil, &problem{http.StatusBadRequest, fmt.Errorf("TTL nodes are disabled: set extendedTypesEnabled=true (%w)", err)}
+		return nil, feature.Failf(http.StatusBadRequest, "TTL nodes are disabled: set extendedTypesEnabled=true (%w)", err)
 	case err != nil:
 		return nil, r.denied(err, "create nodes below", messages.ParentPath(q.Path))
 	}

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // Comparison is a page's request to compare versions of a value before saving it. The server stores none of it.
@@ -63,7 +65,7 @@ func (r *Request) read(into any, values int64) error {
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &large):
-		return &problem{http.StatusRequestEntityTooLarge, errors.New("the value is larger than a node can hold: see jute.maxbuffer")}
+		return feature.Fail(http.StatusRequestEntityTooLarge, errors.New("the value is larger than a node can hold: see jute.maxbuffer"))
 	case errors.Is(err, errBusy):
 		return errBusy
 	case err != nil:

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 	freeBytes = 64 << 10
 )
 
-var errBusy = &problem{http.StatusServiceUnavailable, errors.New("the server is busy comparing other values: try again in a moment")}
+var errBusy = feature.Fail(http.StatusServiceUnavailable, errors.New("the server is busy comparing other values: try again in a moment"))
 
 // comparisons limits the memory and CPU time of all comparisons together. A request takes a slot only after its body has arrived, and
 // releases it before the response is sent, so a slow client never holds one.

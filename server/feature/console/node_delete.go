@@ -2,11 +2,11 @@ package console
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
@@ -54,7 +54,7 @@ func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
 	if !q.Below {
 		err = c.Delete(r.Context(), q.Path, -1)
 		if errors.Is(err, messages.ErrNotEmpty) {
-			err = &problem{http.StatusConflict, fmt.Errorf("%s now has children: review them before deleting it (%w)", q.Path, err)}
+			err = feature.Failf(http.StatusConflict, "%s now has children: review them before deleting it (%w)", q.Path, err)
 		}
 		if err != nil {
 			return nil, r.denied(err, "delete", q.Path)

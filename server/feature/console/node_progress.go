@@ -1,18 +1,12 @@
 package console
 
 import (
-	"encoding/json"
 	"net/http"
 	"time"
-
-	"github.com/troupekeeper/troupe/server/feature"
-	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
-const (
-	workEvery        = 200 * time.Millisecond // interval between progress reports
-	workWriteTimeout = 20 * time.Second       // timeout for sending one line to the page
-)
+// workEvery is the interval between progress reports.
+const workEvery = 200 * time.Millisecond
 
 // Work is one line of the response to a long-running request. The last line has Done set.
 type Work struct {
@@ -26,18 +20,10 @@ type Work struct {
 // when the page disconnects or aborts the request.
 func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		q := &Request{r, access.CallerOf(r.Context()), s}
-		control, sent, kept := http.NewResponseController(w), time.Now(), time.Now()
-		started := false
-		send := func(line Work) {
-			if !started {
-				started = true
-				feature.SetContentType(w, "application/x-ndjson")
-			}
-			_ = control.SetWriteDeadline(time.Now().Add(workWriteTimeout))
-			_ = json.NewEncoder(w).Encode(line) // if the page has disconnected, the canceled context stops f
-			_ = control.Flush()
-		}
+		q := &Request{s.env.NewCall(w, r), s}
+		sent := time.Now()
+		kept := sent
+		send := func(line Work) { _ = q.Send(line) } // if the page has disconnected, the canceled context stops f
 		result, err := f(q, func(seen int) {
 			now := time.Now()
 			if now.Sub(kept) > sessionIdle/4 { // keep the user's session from being closed as idle
@@ -50,8 +36,8 @@ func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error))
 			}
 		})
 		switch {
-		case err != nil && !started:
-			s.answer(func(*Request) (any, error) { return nil, err })(w, r)
+		case err != nil && !q.Streaming():
+			writeFailure(w, r, err)
 		case err != nil:
 			send(Work{Done: true, Result: result, Fail: failureOf(r, err)})
 		default:

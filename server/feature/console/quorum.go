@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 const (
@@ -34,7 +35,7 @@ func (s *Service) awaitLeader(ctx context.Context) error {
 		case looking == 0:
 			return nil
 		case max(looking, waited) >= electionGrace:
-			return &problem{http.StatusServiceUnavailable, errNoQuorum}
+			return feature.Fail(http.StatusServiceUnavailable, errNoQuorum)
 		}
 		select {
 		case <-time.After(leaderPollInterval):

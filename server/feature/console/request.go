@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,44 +11,35 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/clients"
-	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // Request is an API request from a console page.
 type Request struct {
-	*http.Request
-	Caller access.Caller
-	s      *Service
+	*feature.Call
+	s *Service
 }
 
 // Client returns the session of the request's user.
 func (r *Request) Client() (*client.Client, error) { return r.s.sessions.of(r.Context(), r.Caller) }
 
-// problem is an error with an HTTP status.
-type problem struct {
-	status int
-	err    error
-}
-
-func (p *problem) Error() string { return p.err.Error() }
-func (p *problem) Unwrap() error { return p.err }
-
 // badRequest returns an error with status 400.
 func badRequest(format string, args ...any) error {
-	return &problem{http.StatusBadRequest, fmt.Errorf(format, args...)}
+	return feature.Failf(http.StatusBadRequest, format, args...)
 }
 
 // answer adapts a function that returns a JSON document to an HTTP handler.
 func (s *Service) answer(f func(*Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		document, err := f(&Request{r, access.CallerOf(r.Context()), s})
-		status := http.StatusOK
-		if err != nil {
-			status = statusOf(err)
-			document = failureOf(r, err)
+		if document, err := f(&Request{s.env.NewCall(w, r), s}); err != nil {
+			writeFailure(w, r, err)
+		} else {
+			feature.WriteJSON(w, http.StatusOK, document)
 		}
-		writeJSON(w, status, document)
 	}
+}
+
+func writeFailure(w http.ResponseWriter, r *http.Request, err error) {
+	feature.WriteJSON(w, statusOf(err), failureOf(r, err))
 }
 
 // writeHeader indicates that the user has enabled writing. Pages from other origins cannot send it.
@@ -69,9 +59,9 @@ func (s *Service) change(f func(*Request) (any, error)) http.HandlerFunc {
 func (r *Request) mayChange() error {
 	switch {
 	case !r.s.env.Config.Console.Write:
-		return &problem{http.StatusForbidden, errors.New("the console is read-only: set console.write=true to allow changes")}
+		return feature.Fail(http.StatusForbidden, errors.New("the console is read-only: set console.write=true to allow changes"))
 	case r.Header.Get(writeHeader) == "":
-		return &problem{http.StatusForbidden, errors.New("writing is disabled: enable it at the top of the page")}
+		return feature.Fail(http.StatusForbidden, errors.New("writing is disabled: enable it at the top of the page"))
 	}
 	return nil
 }
@@ -138,10 +128,9 @@ func describeRejection(err error) string {
 }
 
 func statusOf(err error) int {
-	var p *problem
 	switch {
-	case errors.As(err, &p):
-		return p.status
+	case errors.As(err, new(*feature.Error)):
+		return feature.StatusOf(err)
 	case errors.Is(err, messages.ErrNoNode):
 		return http.StatusNotFound
 	case errors.Is(err, messages.ErrNoAuth):
@@ -154,12 +143,6 @@ func statusOf(err error) int {
 		return http.StatusServiceUnavailable
 	}
 	return http.StatusInternalServerError
-}
-
-func writeJSON(w http.ResponseWriter, status int, document any) {
-	feature.SetContentType(w, "application/json")
-	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(document) // an error means that the client has disconnected
 }
 
 // pathOf returns the validated query parameter "path", or the root if it is absent.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/internal/loopback"
 )
@@ -39,16 +40,16 @@ func (s *Service) missingSchemes(caller access.Caller) []string {
 // connect opens a session for caller.
 func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error) {
 	if required := s.missingSchemes(caller); required != nil {
-		return nil, &problem{http.StatusForbidden, fmt.Errorf("this ensemble shows nodes only to users authenticated with the scheme %s: log "+
+		return nil, feature.Failf(http.StatusForbidden, "this ensemble shows nodes only to users authenticated with the scheme %s: log "+
 			"in at the top of the page. For sasl, use a name and password from the server's JAAS file or sasl.users. With admin.auth=true, a "+
-			"role on the admin port is sufficient", strings.Join(required, " or "))}
+			"role on the admin port is sufficient", strings.Join(required, " or "))
 	}
 	if err := s.awaitLeader(ctx); err != nil {
 		return nil, err
 	}
-	c, err := s.env.ConnectWatcher(loopback.WithVia(ctx, "console"), caller.Address, slices.Clone(caller.IDs), onEvent)
+	c, err := s.dial(loopback.WithVia(ctx, "console"), caller.Address, slices.Clone(caller.IDs), onEvent)
 	if err != nil {
-		return nil, &problem{http.StatusServiceUnavailable, fmt.Errorf("%w (%w)", errNotServing, err)}
+		return nil, feature.Failf(http.StatusServiceUnavailable, "%w (%w)", errNotServing, err)
 	}
 	return c, nil
 }
@@ -108,12 +109,12 @@ func (s *sessions) find(key string) (*session, error) {
 	u := s.all[key]
 	switch {
 	case s.closed:
-		return nil, &problem{503, errNotServing}
+		return nil, feature.Fail(503, errNotServing)
 	case u != nil:
 		u.idle.Reset(sessionIdle)
 		return u, nil
 	case len(s.all) >= maxSessions:
-		return nil, &problem{503, fmt.Errorf("the console has reached its limit of %d concurrent users", maxSessions)}
+		return nil, feature.Failf(503, "the console has reached its limit of %d concurrent users", maxSessions)
 	case s.all == nil:
 		s.all = map[string]*session{}
 	}

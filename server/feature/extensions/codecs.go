@@ -2,7 +2,6 @@ package extensions
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,10 +10,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 const writeTimeout = 20 * time.Second
@@ -23,7 +22,7 @@ const writeTimeout = 20 * time.Second
 const DecoderSuffix = "-replies"
 
 // RecordedCodecs returns the records in this server's tree, or nil while it has none.
-func RecordedCodecs(env *words.Environment) (list []custom.CodecRecord) {
+func RecordedCodecs(env *feature.Env) (list []custom.CodecRecord) {
 	if v := env.View(); v != nil {
 		v.Tree.ReadSystem(func(t *tree.Tree) { list = custom.RecordedCodecs(t) })
 	}
@@ -31,12 +30,12 @@ func RecordedCodecs(env *words.Environment) (list []custom.CodecRecord) {
 }
 
 // MissingCodecs returns the records whose codec this server lacks.
-func MissingCodecs(env *words.Environment) []custom.CodecRecord {
+func MissingCodecs(env *feature.Env) []custom.CodecRecord {
 	return slices.DeleteFunc(RecordedCodecs(env), func(c custom.CodecRecord) bool { return !c.MissingFrom(env.Stages) })
 }
 
 // MissingSinceStart returns the records of Missing that already existed when this server started.
-func MissingSinceStart(env *words.Environment) []custom.CodecRecord {
+func MissingSinceStart(env *feature.Env) []custom.CodecRecord {
 	v := env.View()
 	if v == nil {
 		return nil
@@ -51,7 +50,7 @@ func MissingSinceStart(env *words.Environment) []custom.CodecRecord {
 }
 
 // Undecodable returns the ids of this server's codecs that cannot decode the stored values.
-func Undecodable(env *words.Environment) (ids []string) {
+func Undecodable(env *feature.Env) (ids []string) {
 	for _, stats := range custom.BoardOf(env.Runtime).All() {
 		if stats.Status().Undecodable {
 			ids = append(ids, strings.TrimSuffix(stats.ID, DecoderSuffix))
@@ -61,7 +60,7 @@ func Undecodable(env *words.Environment) (ids []string) {
 }
 
 // configured returns this server's codecs.
-func configured(env *words.Environment) (list []custom.CodecRecord) {
+func configured(env *feature.Env) (list []custom.CodecRecord) {
 	for _, s := range env.Stages {
 		if own, ok := s.Codec(); ok {
 			list = append(list, own)
@@ -71,23 +70,23 @@ func configured(env *words.Environment) (list []custom.CodecRecord) {
 }
 
 // RequiredCodecs returns the codecs that a binary needs to replace this server. Without a tree, any codec that it runs may be recorded.
-func RequiredCodecs(env *words.Environment) []custom.CodecRecord {
+func RequiredCodecs(env *feature.Env) []custom.CodecRecord {
 	if env.View() == nil {
 		return configured(env)
 	}
 	return RecordedCodecs(env)
 }
 
-type service struct{ env *words.Environment }
+type service struct{ env *feature.Env }
 
 // StartCodecs starts the feature.
-func StartCodecs(env *words.Environment) (feature.Parts, error) {
+func StartCodecs(env *feature.Env) feature.Parts {
 	s := service{env}
 	return feature.Parts{
 		Stop:     watchRollouts(env).Stop,
-		Routes:   []feature.Route{{Pattern: "POST /codecs/{id}/retire", Need: access.Admin, Handler: s.retire}},
+		Routes:   []feature.Route{env.Handle(RetireCodec, feature.Rule{Need: access.Admin}, s.retire)},
 		Findings: s.findings,
-	}, nil
+	}
 }
 
 func (s service) findings() (list []feature.Finding) {
@@ -106,32 +105,43 @@ func (s service) findings() (list []feature.Finding) {
 	return slices.Compact(list)
 }
 
-func (s service) retire(w http.ResponseWriter, r *http.Request) {
+// RetireCodec removes the record that a codec owns its subtrees.
+var RetireCodec = adminport.Endpoint[RetireRequest, Retired]{Pattern: "POST /codecs/{id}/retire"}
+
+// RetireRequest is the request of RetireCodec.
+type RetireRequest struct {
+	ID string `param:"id"`
+}
+
+// Retired is the response of RetireCodec.
+type Retired struct {
+	ID    string   `json:"id"`
+	Paths []string `json:"paths"`
+}
+
+func (s service) retire(c *feature.Call, q RetireRequest) (Retired, error) {
+	r := Retired{ID: q.ID}
 	if s.env.View() == nil {
-		http.Error(w, "this server is not serving requests; see `troupe status`", http.StatusServiceUnavailable)
-		return
+		return r, feature.Failf(http.StatusServiceUnavailable, "this server is not serving requests; see `troupe status`")
 	}
-	id, caller := r.PathValue("id"), access.CallerOf(r.Context())
-	paths, known := []string{}, []string{}
-	for _, c := range RecordedCodecs(s.env) {
-		known = append(known, c.ID)
-		if c.ID == id {
-			paths = append(paths, c.Path)
+	var known []string
+	for _, codec := range RecordedCodecs(s.env) {
+		known = append(known, codec.ID)
+		if codec.ID == q.ID {
+			r.Paths = append(r.Paths, codec.Path)
 		}
 	}
-	if len(paths) == 0 {
-		known = slices.Compact(known)
-		http.Error(w, fmt.Sprintf("no codec with the id %.64q is recorded; the recorded codecs are %q", id, known), http.StatusConflict)
-		return
+	if len(r.Paths) == 0 {
+		return r, feature.Failf(http.StatusConflict, "no codec with the id %.64q is recorded; the recorded codecs are %q", q.ID,
+			slices.Compact(known))
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), writeTimeout)
+	ctx, cancel := context.WithTimeout(c.Context(), writeTimeout)
 	defer cancel()
-	table := systemnode.Table{Name: "codecs", Path: messages.CodecsPath + "/" + id}
-	err := table.Write(ctx, s.env, caller.Address, func([]byte, bool) ([]byte, error) { return []byte{}, nil })
-	s.env.Audit.Operator(caller.IDs, caller.Address, "retire codec "+id, err != nil)
+	table := systemnode.Table{Name: "codecs", Path: messages.CodecsPath + "/" + q.ID}
+	err := table.Write(ctx, s.env, c.Caller.Address, func([]byte, bool) ([]byte, error) { return []byte{}, nil })
+	c.Audit("retire codec "+q.ID, err != nil)
 	if err != nil {
-		http.Error(w, "failed to retire the codec: "+err.Error()+"; see `troupe status`", http.StatusServiceUnavailable)
-		return
+		return r, feature.Failf(http.StatusServiceUnavailable, "failed to retire the codec: %w; see `troupe status`", err)
 	}
-	feature.WriteJSON(&s.env.Runtime.Log, w, http.StatusOK, map[string]any{"id": id, "paths": paths})
+	return r, nil
 }

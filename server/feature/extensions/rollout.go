@@ -8,7 +8,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -38,7 +37,7 @@ type health struct {
 
 // rollout tracks the spread of one codec among the voters.
 type rollout struct {
-	env   *words.Environment
+	env   *feature.Env
 	codec custom.CodecRecord
 	// A voter that was seen without the codec is lacking until it works with it, so also while it restarts or its new build is broken.
 	lacking map[messages.ServerID]bool
@@ -46,7 +45,7 @@ type rollout struct {
 
 // watchRollouts publishes whether the voters have this server's unrecorded codecs. Followers do so too, so that the result is ready when
 // they become the leader. It returns nil if the server is standalone or has no codec.
-func watchRollouts(env *words.Environment) *feature.Task {
+func watchRollouts(env *feature.Env) *feature.Task {
 	own, board := configured(env), custom.BoardOf(env.Runtime)
 	if len(own) == 0 || !env.Config.Ensemble.Distributed() {
 		return nil
@@ -106,7 +105,7 @@ func (r rollout) confirm(ctx context.Context, id messages.ServerID, own map[stri
 }
 
 // query returns a member's response to a call, or the zero value if there is none.
-func query[T any](ctx context.Context, env *words.Environment, id messages.ServerID, call string) T {
+func query[T any](ctx context.Context, env *feature.Env, id messages.ServerID, call string) T {
 	ctx, cancel := context.WithTimeout(ctx, rolloutTimeout)
 	defer cancel()
 	response, _ := members.Ask[T](ctx, env.Members, id, call, nil)

@@ -2,19 +2,17 @@ package extensions
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 const (
@@ -25,6 +23,16 @@ const (
 	pollInterval = 10 * time.Millisecond
 )
 
+// SkipBatch skips the failing batch of a durable consumer.
+var SkipBatch = adminport.Endpoint[SkipRequest, Skipped]{Pattern: "POST /consumers/{id}/skip"}
+
+// SkipRequest is the request of SkipBatch.
+type SkipRequest struct {
+	ID     string  `param:"id"`
+	To     *string `param:"to"` // the last zxid to skip; required except in a dry run
+	DryRun bool    `param:"dry_run"`
+}
+
 // request is the argument of skipCall. To is 0 only in a dry run, and then stands for the whole batch.
 type request struct {
 	ID     string        `json:"id"`
@@ -32,8 +40,8 @@ type request struct {
 	DryRun bool          `json:"dry_run"`
 }
 
-// result is the response of the route and of skipCall.
-type result struct {
+// Skipped is the response of SkipBatch and of skipCall.
+type Skipped struct {
 	ID     string `json:"id"`
 	From   string `json:"from"`
 	To     string `json:"to"`
@@ -42,93 +50,72 @@ type result struct {
 	Refused string `json:"refused,omitempty"` // why nothing was skipped; only in the response of skipCall
 }
 
-type skipper struct{ env *words.Environment }
+type skipper struct{ env *feature.Env }
 
-// Start starts the feature.
-func StartConsumers(env *words.Environment) (feature.Parts, error) {
+// StartConsumers adds the route that operates durable consumers.
+func StartConsumers(env *feature.Env) feature.Parts {
 	s := skipper{env}
 	members.HandleJSON(env.Members, skipCall, s.serveCall)
-	return feature.Parts{Routes: []feature.Route{
-		{Pattern: "POST /consumers/{id}/skip", Need: access.Admin, Parameters: []string{"to", "dry_run"}, Handler: s.route},
-	}}, nil
+	return feature.Parts{Routes: []feature.Route{env.Handle(SkipBatch, feature.Rule{Need: access.Admin}, s.route)}}
 }
 
-func parse(r *http.Request) (q request, err error) {
-	query := r.URL.Query()
-	if q.ID = r.PathValue("id"); query.Has("dry_run") {
-		if q.DryRun, err = strconv.ParseBool(query.Get("dry_run")); err != nil {
-			return q, errors.New(`parameter "dry_run" must be true or false`)
-		}
+func (s skipper) route(c *feature.Call, q SkipRequest) (answer Skipped, err error) {
+	var to messages.Zxid
+	if q.To != nil && strings.HasPrefix(*q.To, "0x") {
+		to, err = adminport.ParseZxid(*q.To)
 	}
-	if q.DryRun && !query.Has("to") {
-		return q, nil
+	if err != nil || (to == 0 && (q.To != nil || !q.DryRun)) {
+		return answer, feature.Failf(http.StatusBadRequest, `parameter "to" must be the zxid of the last commit to skip, such as 0x100000009`)
 	}
-	digits, prefixed := strings.CutPrefix(query.Get("to"), "0x")
-	to, err := strconv.ParseUint(digits, 16, 64)
-	if err != nil || !prefixed || to == 0 {
-		return q, errors.New(`parameter "to" must be the zxid of the last commit to skip, such as 0x100000009`)
-	}
-	q.To = messages.Zxid(to)
-	return q, nil
-}
-
-func (s skipper) route(w http.ResponseWriter, r *http.Request) {
-	q, err := parse(r)
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	answer, err := s.forward(r.Context(), q)
+	answer, err = s.forward(c.Context(), request{ID: q.ID, To: to, DryRun: q.DryRun})
 	if !q.DryRun {
-		caller := access.CallerOf(r.Context())
-		operation := fmt.Sprintf("skip consumer %.64q to %v", q.ID, q.To)
-		s.env.Audit.Operator(caller.IDs, caller.Address, operation, err != nil || answer.Refused != "")
+		c.Audit(fmt.Sprintf("skip consumer %.64q to %v", q.ID, to), err != nil || answer.Refused != "")
 	}
 	switch {
 	case err != nil:
-		http.Error(w, "the leader has not confirmed the request: "+err.Error()+"; see `troupe status`", http.StatusServiceUnavailable)
+		return answer, feature.Failf(http.StatusServiceUnavailable, "the leader has not confirmed the request: %s; see `troupe status`",
+			err.Error())
 	case answer.Refused != "":
-		http.Error(w, "nothing was skipped: "+answer.Refused, http.StatusConflict)
-	default:
-		feature.WriteJSON(&s.env.Runtime.Log, w, http.StatusOK, answer)
+		return answer, feature.Failf(http.StatusConflict, "nothing was skipped: %s", answer.Refused)
 	}
+	return answer, nil
 }
 
-func (s skipper) forward(ctx context.Context, q request) (result, error) {
+func (s skipper) forward(ctx context.Context, q request) (Skipped, error) {
 	leader := s.env.Members.Self()
 	if status, member := s.env.Ensemble(); member {
 		if leader = status.Leader; status.State == messages.Looking {
-			return result{Refused: "this server has no leader; see `troupe status`"}, nil
+			return Skipped{Refused: "this server has no leader; see `troupe status`"}, nil
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return members.Ask[result](ctx, s.env.Members, leader, skipCall, q)
+	return members.Ask[Skipped](ctx, s.env.Members, leader, skipCall, q)
 }
 
-func (s skipper) serveCall(ctx context.Context, q request) (result, error) {
+func (s skipper) serveCall(ctx context.Context, q request) (Skipped, error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	return s.skip(ctx, q)
 }
 
 // skip returns an error only if the outcome is unknown.
-func (s skipper) skip(ctx context.Context, q request) (result, error) {
+func (s skipper) skip(ctx context.Context, q request) (Skipped, error) {
 	stats, before := s.find(q.ID)
 	switch {
 	case stats == nil:
-		return result{Refused: fmt.Sprintf("the leader has no durable consumer with the id %.64q", q.ID)}, nil
+		return Skipped{Refused: fmt.Sprintf("the leader has no durable consumer with the id %.64q", q.ID)}, nil
 	case before.FailingTo == 0 && before.LastError != "":
-		return result{Refused: "the consumer's error is not about a batch of commits; the notice of a gap cannot be skipped"}, nil
+		return Skipped{Refused: "the consumer's error is not about a batch of commits; the notice of a gap cannot be skipped"}, nil
 	case before.FailingTo == 0:
-		return result{Refused: "the consumer is not failing"}, nil
+		return Skipped{Refused: "the consumer is not failing"}, nil
 	case q.To == 0:
 		q.To = before.FailingTo
 	case q.To < before.FailingFrom || q.To > before.FailingTo:
-		return result{Refused: fmt.Sprintf("%v is not in the failing batch, which has the commits from %v to %v",
+		return Skipped{Refused: fmt.Sprintf("%v is not in the failing batch, which has the commits from %v to %v",
 			q.To, before.FailingFrom, before.FailingTo)}, nil
 	}
-	answer := result{ID: q.ID, From: before.FailingFrom.String(), To: q.To.String()}
+	answer := Skipped{ID: q.ID, From: before.FailingFrom.String(), To: q.To.String()}
 	if q.DryRun {
 		return answer, nil
 	}
@@ -143,7 +130,7 @@ func (s skipper) skip(ctx context.Context, q request) (result, error) {
 		}
 		return answer, nil
 	case <-ctx.Done():
-		return result{}, fmt.Errorf("wait for the consumer: %w", ctx.Err())
+		return Skipped{}, fmt.Errorf("wait for the consumer: %w", ctx.Err())
 	}
 }
 

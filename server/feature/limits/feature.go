@@ -8,7 +8,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 )
@@ -19,14 +18,14 @@ const maxSeries = 100
 var usedRatio = prometheus.NewDesc(feature.Namespace+"_quota_used_ratio", "Used share of the 100 fullest hard quotas, with the user who "+
 	"owns the subtree. The path is empty unless every client may see it.", []string{"path", "user", "unit"}, nil)
 
-type reporter struct{ env *words.Environment }
+type reporter struct{ env *feature.Env }
 
-// Start starts the feature, which exports the usage of hard quotas and reports if they are full or not enforced.
-func StartQuotas(env *words.Environment) (feature.Parts, error) {
+// StartQuotas starts the feature, which exports the usage of hard quotas and reports if they are full or not enforced.
+func StartQuotas(env *feature.Env) feature.Parts {
 	r := reporter{env}
 	rejected := newRejections(func() time.Duration { return time.Duration(env.Runtime.Clock.MonoUs()) * time.Microsecond })
 	env.Runtime.Metrics.QuotaObserver.Store(new(rejected.add))
-	return feature.Parts{Metrics: []prometheus.Collector{r}, Findings: func() []feature.Finding { return r.findings(rejected) }}, nil
+	return feature.Parts{Metrics: []prometheus.Collector{r}, Findings: func() []feature.Finding { return r.findings(rejected) }}
 }
 
 func (r reporter) read() (limits []QuotaUsage, owners users.Subtrees) {
@@ -40,7 +39,7 @@ func (r reporter) read() (limits []QuotaUsage, owners users.Subtrees) {
 }
 
 // QuotasOfSubtrees returns the hard limits on the roots of the users' subtrees, the fullest first.
-func QuotasOfSubtrees(env *words.Environment) (owned []users.Quota) {
+func QuotasOfSubtrees(env *feature.Env) (owned []users.Quota) {
 	limits, owners := reporter{env}.read()
 	for _, u := range limits {
 		if _, ok := owners[u.Path]; ok {

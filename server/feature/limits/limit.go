@@ -30,8 +30,8 @@ type selector struct {
 	Path    string `json:"path,omitempty"`    // the root of a subtree
 }
 
-// setting is the part of a limit that an operator chooses. Exactly one of Rate and Block is set.
-type setting struct {
+// Setting is the part of a limit that an operator chooses. Exactly one of Rate and Block is set.
+type Setting struct {
 	selector
 	Rate  float64 `json:"rate,omitempty"` // requests per second on each member
 	Block bool    `json:"block,omitempty"`
@@ -41,7 +41,7 @@ type setting struct {
 
 // limit is an entry of the stored table.
 type limit struct {
-	setting
+	Setting
 	ID      string `json:"id"`                 // is random, and changes when the limit is replaced
 	UntilMs int64  `json:"until_ms,omitempty"` // wall clock; 0 if the limit does not expire
 }
@@ -51,9 +51,9 @@ type storedTable struct {
 	Limits []limit `json:"limits"`
 }
 
-// change is the body of POST /limits.
-type change struct {
-	setting
+// Change is the request of Apply.
+type Change struct {
+	Setting
 	Action string `json:"action"`           // add or remove
 	ForMs  int64  `json:"for_ms,omitempty"` // 0 means until the limit is removed
 	All    bool   `json:"all,omitempty"`    // remove every limit
@@ -130,7 +130,7 @@ func (s selector) String() string {
 	return strings.Join(parts, " and ")
 }
 
-func (s *setting) normalize() error {
+func (s *Setting) normalize() error {
 	switch {
 	case s.Block && s.Rate != 0:
 		return errors.New("a limit has either a rate or a block, not both")
@@ -140,12 +140,12 @@ func (s *setting) normalize() error {
 	return s.selector.normalize()
 }
 
-func (c *change) normalize() error {
+func (c *Change) normalize() error {
 	switch {
 	case c.Action == "add" && (c.ForMs < 0 || c.ForMs > maxDuration.Milliseconds()):
 		return errors.New("invalid duration: use a positive duration of at most ten years")
 	case c.Action == "add" && !c.All:
-		return c.setting.normalize()
+		return c.Setting.normalize()
 	case c.Action != "remove" || c.Rate != 0 || c.Block || c.KeepAlive || c.ForMs != 0:
 		return errors.New("invalid action: use add with a rate or a block, or remove without them")
 	case c.All && c.selector != selector{}:
@@ -157,7 +157,7 @@ func (c *change) normalize() error {
 }
 
 // operation describes the change for logs.
-func (c *change) operation() string {
+func (c *Change) operation() string {
 	text := "limit " + c.Action + " " + c.String()
 	switch {
 	case c.All:
@@ -177,7 +177,7 @@ func (c *change) operation() string {
 }
 
 // apply returns the stored table after the change. It drops the limits that have expired.
-func (c *change) apply(text []byte, nowMs int64) ([]byte, error) {
+func (c *Change) apply(text []byte, nowMs int64) ([]byte, error) {
 	if c.All { // also repairs a table that cannot be parsed
 		text = nil
 	}
@@ -190,7 +190,7 @@ func (c *change) apply(text []byte, nowMs int64) ([]byte, error) {
 	list = slices.DeleteFunc(list, func(l limit) bool { return l.selector == c.selector })
 	switch {
 	case c.Action == "add":
-		l := limit{setting: c.setting, ID: rand.Text()}
+		l := limit{Setting: c.Setting, ID: rand.Text()}
 		if c.ForMs > 0 {
 			l.UntilMs = nowMs + c.ForMs
 		}

@@ -22,7 +22,7 @@ func ruleFor(t *testing.T, s selector) *rule {
 	if err := s.normalize(); err != nil {
 		t.Fatal(err)
 	}
-	return newRule(limit{setting: setting{selector: s, Rate: 1}})
+	return newRule(limit{Setting: Setting{selector: s, Rate: 1}})
 }
 
 func pathBody(path string) []byte { return append(jute.AppendString(nil, path), 0, 0, 0, 0, 0) }
@@ -139,12 +139,12 @@ func (f *flood) send(l *limiter) {
 	}
 }
 
-func newLimiter(settings ...setting) (*limiter, *actortest.Clock) {
+func newLimiter(settings ...Setting) (*limiter, *actortest.Clock) {
 	clock := actortest.NewClock()
 	l := &limiter{clock: clock, exempt: auth.IsSuper}
 	var list []limit
 	for i, s := range settings {
-		list = append(list, limit{setting: s, ID: fmt.Sprint(i)})
+		list = append(list, limit{Setting: s, ID: fmt.Sprint(i)})
 	}
 	l.set(list)
 	return l, clock
@@ -155,19 +155,19 @@ func TestConnectionsShareARate(t *testing.T) {
 	get := flood{op: messages.OpGetData, body: pathBody("/app")}
 	multi := flood{op: messages.OpMultiRead, body: reads("/app", "/app", "/app", "/app")}
 	for name, c := range map[string]struct {
-		settings []setting
+		settings []Setting
 		flood    flood
 		want     int // in ten seconds, including the first burst
 	}{
-		"rate":            {[]setting{{selector: byAddress, Rate: 100}}, get, 1100},
-		"high rate":       {[]setting{{selector: byAddress, Rate: 5000}}, get, 55000},
-		"fraction":        {[]setting{{selector: byAddress, Rate: 0.5}}, get, 6},
-		"the lower rate":  {[]setting{{selector: byAddress, Rate: 100}, {selector: byPath, Rate: 10}}, get, 110},
-		"block":           {[]setting{{selector: byAddress, Rate: 100}, {selector: byPath, Block: true}}, get, 0},
-		"above the burst": {[]setting{{selector: byPath, Rate: 2}}, multi, 6},
-		"sessions":        {[]setting{{selector: byAddress, Rate: 10}}, flood{op: messages.OpCreateSession}, 110},
-		"blocked address": {[]setting{{selector: byAddress, Block: true}}, flood{op: messages.OpCreateSession}, 11 * minSessionRate},
-		"slow address":    {[]setting{{selector: byAddress, Rate: 0.05}}, flood{op: messages.OpCreateSession}, 11 * minSessionRate},
+		"rate":            {[]Setting{{selector: byAddress, Rate: 100}}, get, 1100},
+		"high rate":       {[]Setting{{selector: byAddress, Rate: 5000}}, get, 55000},
+		"fraction":        {[]Setting{{selector: byAddress, Rate: 0.5}}, get, 6},
+		"the lower rate":  {[]Setting{{selector: byAddress, Rate: 100}, {selector: byPath, Rate: 10}}, get, 110},
+		"block":           {[]Setting{{selector: byAddress, Rate: 100}, {selector: byPath, Block: true}}, get, 0},
+		"above the burst": {[]Setting{{selector: byPath, Rate: 2}}, multi, 6},
+		"sessions":        {[]Setting{{selector: byAddress, Rate: 10}}, flood{op: messages.OpCreateSession}, 110},
+		"blocked address": {[]Setting{{selector: byAddress, Block: true}}, flood{op: messages.OpCreateSession}, 11 * minSessionRate},
+		"slow address":    {[]Setting{{selector: byAddress, Rate: 0.05}}, flood{op: messages.OpCreateSession}, 11 * minSessionRate},
 	} {
 		l, clock := newLimiter(c.settings...)
 		floods := slices.Repeat([]flood{c.flood}, 3)
@@ -188,7 +188,7 @@ func TestConnectionsShareARate(t *testing.T) {
 }
 
 func TestChangesAndCancellation(t *testing.T) {
-	l, clock := newLimiter(setting{selector: selector{User: "ann"}, Rate: 1})
+	l, clock := newLimiter(Setting{selector: selector{User: "ann"}, Rate: 1})
 	var wakes []bool
 	wake := func(granted bool) { wakes = append(wakes, granted) }
 	if l.admit(ann, messages.OpWhoAmI, nil, wake) != nil {
@@ -201,7 +201,7 @@ func TestChangesAndCancellation(t *testing.T) {
 	if got := l.usage()["0"]; got != (usage{Delayed: 2, Waiting: 2}) || !canceled.Cancel() {
 		t.Errorf("the usage is %+v, or the wait cannot be canceled", got)
 	}
-	l.set([]limit{l.current()[0].limit, {setting: setting{selector: selector{User: "bob"}, Block: true}}})
+	l.set([]limit{l.current()[0].limit, {Setting: Setting{selector: selector{User: "bob"}, Block: true}}})
 	if kept.Cancel() || l.admit(ann, messages.OpWhoAmI, nil, wake) == nil {
 		t.Error("a change of another limit has kept a wait, or refilled the bucket")
 	}
@@ -213,7 +213,7 @@ func TestChangesAndCancellation(t *testing.T) {
 
 func TestKeepAliveIsAnOptionOfTheMatchingLimits(t *testing.T) {
 	l, _ := newLimiter(
-		setting{selector: selector{User: "ann"}, Block: true}, setting{selector: selector{Path: "/c"}, Rate: 1, KeepAlive: true},
+		Setting{selector: selector{User: "ann"}, Block: true}, Setting{selector: selector{Path: "/c"}, Rate: 1, KeepAlive: true},
 	)
 	for path, want := range map[string]bool{"/c": true, "/other": false} {
 		if got := l.admit(ann, messages.OpGetData, pathBody(path), func(bool) {}).KeepAlive; got != want {
@@ -225,7 +225,7 @@ func TestKeepAliveIsAnOptionOfTheMatchingLimits(t *testing.T) {
 // TestStoredKeepAlive pins the stored form: members of earlier releases accept only format 1, and ignore fields that they do not know.
 func TestStoredKeepAlive(t *testing.T) {
 	const released = `{"format":1,"limits":[{"path":"/a","block":true,"id":"A"}`
-	add := change{setting: setting{selector: selector{Path: "/b"}, Rate: 2, KeepAlive: true}, Action: "add"}
+	add := Change{Setting: Setting{selector: selector{Path: "/b"}, Rate: 2, KeepAlive: true}, Action: "add"}
 	text, err := add.apply([]byte(released+"]}"), 0)
 	if err != nil || !strings.HasPrefix(string(text), released+`,{"path":"/b","rate":2,"keep_alive":true,"id":`) {
 		t.Fatalf("stored %s: %v", text, err)
@@ -236,21 +236,21 @@ func TestStoredKeepAlive(t *testing.T) {
 }
 
 func TestChanges(t *testing.T) {
-	add := func(s selector, rate float64, forMs int64) change {
-		return change{setting: setting{selector: s, Rate: rate}, Action: "add", ForMs: forMs}
+	add := func(s selector, rate float64, forMs int64) Change {
+		return Change{Setting: Setting{selector: s, Rate: rate}, Action: "add", ForMs: forMs}
 	}
 	var text []byte
 	for now, c := range []struct {
-		change
+		Change
 		want string // the limits afterwards, or the start of the error
 	}{
 		{add(selector{Address: "10.0.0.1/32"}, 5, 0), `[address "10.0.0.1" 5]`},
 		{add(selector{Address: "::ffff:10.0.0.1"}, 7, 0), `[address "10.0.0.1" 7]`},
 		{add(selector{Path: "/a"}, 1, 1), `[address "10.0.0.1" 7 path "/a" 1]`},
-		{change{Action: "remove", setting: setting{selector: selector{Path: "/a"}}}, "there is no limit"},
-		{change{Action: "remove", setting: setting{selector: selector{Address: "10.0.0.1"}}}, "[]"},
-		{change{Action: "remove"}, "no clients are selected"},
-		{change{Action: "drop", All: true}, "invalid action"},
+		{Change{Action: "remove", Setting: Setting{selector: selector{Path: "/a"}}}, "there is no limit"},
+		{Change{Action: "remove", Setting: Setting{selector: selector{Address: "10.0.0.1"}}}, "[]"},
+		{Change{Action: "remove"}, "no clients are selected"},
+		{Change{Action: "drop", All: true}, "invalid action"},
 		{add(selector{Path: "/a"}, 0, 0), "invalid rate"},
 		{add(selector{Path: "/a"}, 1, -1), "invalid duration"},
 		{add(selector{Path: "a/"}, 1, 0), "invalid path"},
@@ -282,7 +282,7 @@ func TestChanges(t *testing.T) {
 	if _, err := first.apply(later, 0); err == nil {
 		t.Error("a table of a later release was overwritten")
 	}
-	if _, err := (&change{Action: "remove", All: true}).apply(later, 0); err != nil {
+	if _, err := (&Change{Action: "remove", All: true}).apply(later, 0); err != nil {
 		t.Errorf("a table of a later release cannot be discarded: %v", err)
 	}
 }

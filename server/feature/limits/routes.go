@@ -2,7 +2,6 @@ package limits
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -16,67 +15,65 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 const (
-	applyCall      = "limits.apply" // its argument is a zxid, and its result is the usage of each limit
-	changeTimeout  = 20 * time.Second
-	memberTimeout  = 2 * time.Second
-	maxChangeBytes = 16 << 10
-	notServing     = "this server is not currently serving requests: see `troupe status`"
+	applyCall     = "limits.apply" // its argument is a zxid, and its result is the usage of each limit
+	changeTimeout = 20 * time.Second
+	memberTimeout = 2 * time.Second
+	notServing    = "this server is not currently serving requests: see `troupe status`"
 )
 
-// report is the response of both routes.
-type report struct {
-	Limits   []entry  `json:"limits"`
+var (
+	// List returns the limits that are in effect.
+	List = adminport.Endpoint[adminport.None, Report]{Pattern: "GET /limits"}
+	// Apply adds or removes limits.
+	Apply = adminport.Endpoint[Change, Report]{Pattern: "POST /limits", MaxBody: 16 << 10}
+)
+
+// Report is the response of both routes.
+type Report struct {
+	Limits   []Entry  `json:"limits"`
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-type entry struct {
-	setting
+// Entry is a limit in a Report.
+type Entry struct {
+	Setting
 	UntilMs    int64 `json:"until_ms,omitempty"`
 	LeftMs     int64 `json:"left_ms,omitempty"`
 	PathHidden bool  `json:"path_hidden,omitempty"` // an ACL hides the path from the caller
 	usage            // summed over the members that have responded
 }
 
-func (s *store) listRoute(w http.ResponseWriter, r *http.Request) {
+func (s *store) list(c *feature.Call, _ adminport.None) (Report, error) {
 	if s.env.View() == nil {
-		http.Error(w, notServing, http.StatusServiceUnavailable)
-		return
+		return Report{}, feature.Failf(http.StatusServiceUnavailable, notServing)
 	}
-	feature.WriteJSON(&s.log, w, http.StatusOK, s.report(r.Context(), 0))
+	return s.report(c.Context(), 0), nil
 }
 
-func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
-	var c change
-	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxChangeBytes))
-	d.DisallowUnknownFields()
-	if d.Decode(&c) != nil {
-		http.Error(w, "invalid request: expected the JSON that `troupe help http-api` describes", http.StatusBadRequest)
-		return
+func (s *store) change(c *feature.Call, q Change) (Report, error) {
+	if err := q.normalize(); err != nil {
+		return Report{}, feature.Fail(http.StatusBadRequest, err)
 	}
-	if err := c.normalize(); err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	caller := access.CallerOf(r.Context())
-	err := s.write(r.Context(), caller.Address, &c)
-	s.env.Audit.Operator(caller.IDs, caller.Address, c.operation(), err != nil)
+	err := s.write(c.Context(), c.Caller.Address, &q)
+	c.Audit(q.operation(), err != nil)
 	switch {
 	case errors.As(err, new(refusal)):
-		http.Error(w, err.Error(), http.StatusConflict)
+		return Report{}, feature.Fail(http.StatusConflict, err)
 	case err != nil:
-		http.Error(w, "failed to store the limits: "+err.Error()+"; check the outcome with `troupe limit list`", http.StatusServiceUnavailable)
-	default:
-		feature.WriteJSON(&s.log, w, http.StatusOK, s.report(r.Context(), s.env.View().LastZxid()))
+		return Report{}, feature.Failf(http.StatusServiceUnavailable,
+			"failed to store the limits: %w; check the outcome with `troupe limit list`", err)
 	}
+	return s.report(c.Context(), s.env.View().LastZxid()), nil
 }
 
 // errNoTable ends the removal of all limits without a write if there is no table.
 var errNoTable = errors.New("no limits are stored")
 
-func (s *store) write(ctx context.Context, address string, c *change) error {
+func (s *store) write(ctx context.Context, address string, c *Change) error {
 	if s.env.View() == nil {
 		return refusal{errors.New(notServing)}
 	}
@@ -115,10 +112,10 @@ func (s *store) selectsAdmin(of selector) bool {
 }
 
 // report lists the limits, after waiting for the reachable members to apply those as of a zxid.
-func (s *store) report(ctx context.Context, zxid messages.Zxid) report {
+func (s *store) report(ctx context.Context, zxid messages.Zxid) Report {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	r := report{Limits: []entry{}}
+	r := Report{Limits: []Entry{}}
 	s.update()
 	active, invalid := s.state()
 	if invalid != nil {
@@ -142,7 +139,7 @@ func (s *store) report(ctx context.Context, zxid messages.Zxid) report {
 	visible := access.NewFilter(s.env.View(), s.env.Auth, caller)
 	now := s.env.Runtime.Clock.WallMs()
 	for _, l := range inEffect(active, now) {
-		e := entry{setting: l.setting, UntilMs: l.UntilMs, LeftMs: max(0, l.UntilMs-now)}
+		e := Entry{Setting: l.Setting, UntilMs: l.UntilMs, LeftMs: max(0, l.UntilMs-now)}
 		if caller.Role < access.Operator && !visible.Path(l.Path) { // an operator needs the path to remove the limit
 			e.Path, e.PathHidden = "", true
 		}

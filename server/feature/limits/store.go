@@ -18,7 +18,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
@@ -35,7 +34,7 @@ var table = systemnode.Table{Name: "limits", Path: messages.LimitsTablePath}
 
 // store keeps a member's limiter in sync with the tree.
 type store struct {
-	env     *words.Environment
+	env     *feature.Env
 	log     zerolog.Logger
 	admins  []messages.Identity
 	limiter limiter
@@ -49,9 +48,9 @@ type store struct {
 }
 
 // Start starts the feature.
-func Start(env *words.Environment) (feature.Parts, error) {
+func Start(env *feature.Env) feature.Parts {
 	s := &store{
-		env: env, log: env.Runtime.Log.With().Str("component", "limits").Logger(), admins: config.Identities(env.Config.AdminAccess.Admins),
+		env: env, log: env.Log("limits"), admins: config.Identities(env.Config.AdminAccess.Admins),
 	}
 	s.limiter.clock, s.limiter.exempt = env.Runtime.Clock, s.isAdmin
 	connection.SetLimiter(env.Runtime, s.loadAndAdmit)
@@ -61,10 +60,10 @@ func Start(env *words.Environment) (feature.Parts, error) {
 	})
 	findings := func() []feature.Finding { return append(s.findings(), nodeFindings(env)...) }
 	return feature.Parts{Stop: task.Stop, Findings: findings, Metrics: s.metrics(), Routes: []feature.Route{
-		{Pattern: "GET /limits", Need: access.Viewer, Handler: s.listRoute},
+		env.Handle(List, feature.Rule{Need: access.Viewer}, s.list),
 		// The route is not marked Always: a client could then lock out the server's own user by changing the ACL of /.
-		{Pattern: "POST /limits", Need: access.Operator, Handler: s.changeRoute},
-	}}, nil
+		env.Handle(Apply, feature.Rule{Need: access.Operator}, s.change),
+	}}
 }
 
 // isAdmin reports whether a client has the admin role.
@@ -143,7 +142,7 @@ func (s *store) findings() []feature.Finding {
 var groupedQuota = regexp.MustCompile(`=\d+[,.]\d\d`)
 
 // nodeFindings reports mistakes in the limits that users write into nodes, also only on the leader or a standalone server.
-func nodeFindings(env *words.Environment) (all []feature.Finding) {
+func nodeFindings(env *feature.Env) (all []feature.Finding) {
 	var rates string
 	view := env.View()
 	if status, member := env.Ensemble(); view == nil || (member && status.Leader != env.Members.Self()) {

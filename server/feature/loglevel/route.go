@@ -3,20 +3,17 @@ package loglevel
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 const (
@@ -25,32 +22,46 @@ const (
 	maxDuration = 24 * time.Hour
 )
 
-// request is the argument of callRaise.
-type request struct {
+// Raise changes the log level of the members for a limited time.
+var Raise = adminport.Endpoint[Request, Response]{Pattern: "POST /log-level"}
+
+// Request is the request of Raise.
+type Request struct {
+	Level  string             `param:"level"`
+	For    time.Duration      `param:"for"`
+	Member *messages.ServerID `param:"member"` // nil selects all members
+}
+
+// Response is the response of Raise.
+type Response struct {
+	Members []Result `json:"members"`
+}
+
+// Result is one member's part of a Response.
+type Result struct {
+	Member  messages.ServerID `json:"member"`
+	Level   string            `json:"level,omitempty"` // that is in effect now
+	Problem string            `json:"problem,omitempty"`
+}
+
+// order is the argument of callRaise.
+type order struct {
 	Level  string              `json:"level"`
 	For    time.Duration       `json:"for"`
 	Caller string              `json:"caller"`
 	Only   []messages.ServerID `json:"only"` // nil selects all members
 }
 
-// result is one member's part of the response.
-type result struct {
-	Member  messages.ServerID `json:"member"`
-	Level   string            `json:"level,omitempty"` // that is in effect now
-	Problem string            `json:"problem,omitempty"`
-}
-
-type service struct{ env *words.Environment }
+type service struct{ env *feature.Env }
 
 // Start starts the feature.
-func Start(env *words.Environment) (feature.Parts, error) {
+func Start(env *feature.Env) feature.Parts {
 	s := service{env}
-	members.HandleJSON(env.Members, callRaise, s.raise)
-	route := feature.Route{Pattern: "POST /log-level", Need: access.Admin, Parameters: []string{"level", "for", "member"}, Handler: s.serve}
-	return feature.Parts{Routes: []feature.Route{route}}, nil
+	members.HandleJSON(env.Members, callRaise, s.execute)
+	return feature.Parts{Routes: []feature.Route{env.Handle(Raise, feature.Rule{Need: access.Admin}, s.raise)}}
 }
 
-func (s service) raise(_ context.Context, q request) (string, error) {
+func (s service) execute(_ context.Context, q order) (string, error) {
 	rt := s.env.Runtime
 	level, err := zerolog.ParseLevel(q.Level)
 	switch {
@@ -67,43 +78,34 @@ func (s service) raise(_ context.Context, q request) (string, error) {
 	return level.String(), nil
 }
 
-func (s service) parse(r *http.Request) (q request, err error) {
-	v := r.URL.Query()
-	q = request{Level: v.Get("level"), Caller: access.CallerOf(r.Context()).Address}
-	if !slices.Contains([]string{"trace", "debug", "info", "warn", "error"}, q.Level) {
-		return q, fmt.Errorf("invalid log level %q: use trace, debug, info, warn or error", q.Level)
+func (s service) raise(c *feature.Call, q Request) (r Response, err error) {
+	o := order{Level: q.Level, For: q.For, Caller: c.Caller.Address}
+	switch {
+	case !slices.Contains([]string{"trace", "debug", "info", "warn", "error"}, q.Level):
+		return r, feature.Failf(http.StatusBadRequest, "invalid log level %q: use trace, debug, info, warn or error", q.Level)
+	case q.For <= 0 || q.For > maxDuration:
+		return r, feature.Failf(http.StatusBadRequest, "invalid duration %q: use a time such as 10m, of at most 24h", q.For)
+	case q.Member != nil && !slices.Contains(s.env.Members.IDs(), *q.Member):
+		return r, feature.Failf(http.StatusBadRequest, `invalid member "%d": this ensemble has no server with that id`, *q.Member)
+	case q.Member != nil:
+		o.Only = []messages.ServerID{*q.Member}
 	}
-	if q.For, err = notation.Duration(v.Get("for")); err != nil || q.For <= 0 || q.For > maxDuration {
-		return q, fmt.Errorf("invalid duration %q: use a time such as 10m, of at most 24h", v.Get("for"))
-	}
-	if v.Has("member") {
-		id, err := strconv.ParseUint(v.Get("member"), 10, 8)
-		if q.Only = []messages.ServerID{messages.ServerID(id)}; err != nil || !slices.Contains(s.env.Members.IDs(), q.Only[0]) {
-			return q, fmt.Errorf("invalid member %q: this ensemble has no server with that id", v.Get("member"))
+	ctx, cancel := context.WithTimeout(c.Context(), callTimeout)
+	defer cancel()
+	for _, a := range members.AskAll[string](ctx, s.env.Members, callRaise, o) {
+		switch {
+		case q.Member != nil && a.ID != *q.Member:
+		case a.Err != nil:
+			r.Members = append(r.Members, Result{Member: a.ID, Problem: members.Problem(a.Err, callTimeout)})
+		default:
+			r.Members = append(r.Members, Result{Member: a.ID, Level: a.Value})
 		}
 	}
-	return q, nil
+	c.Audit("logLevel", r.Failed())
+	return r, nil
 }
 
-func (s service) serve(w http.ResponseWriter, r *http.Request) {
-	q, err := s.parse(r)
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), callTimeout)
-	defer cancel()
-	results, failed := []result{}, false
-	for _, a := range members.AskAll[string](ctx, s.env.Members, callRaise, q) {
-		switch {
-		case q.Only != nil && a.ID != q.Only[0]:
-		case a.Err != nil:
-			results, failed = append(results, result{Member: a.ID, Problem: members.Problem(a.Err, callTimeout)}), true
-		default:
-			results = append(results, result{Member: a.ID, Level: a.Value})
-		}
-	}
-	caller := access.CallerOf(r.Context())
-	s.env.Audit.Operator(caller.IDs, caller.Address, "logLevel", failed)
-	feature.WriteJSON(&s.env.Runtime.Log, w, http.StatusOK, map[string][]result{"members": results})
+// Failed reports whether a member was not changed.
+func (r Response) Failed() bool {
+	return slices.ContainsFunc(r.Members, func(m Result) bool { return m.Problem != "" })
 }

@@ -2,16 +2,14 @@ package memory
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
@@ -38,11 +36,10 @@ type Limit struct {
 // Monitor tracks the lowest limit of this server and the voters of its ensemble, and logs when the tree approaches it. Every member tracks
 // the limit, so a new leader knows it from its first write. A Monitor is safe for concurrent use.
 type Monitor struct {
-	own    Limit
-	calls  *members.Calls
-	board  *cluster.StatusBoard
-	lowest atomic.Pointer[Limit]
-	task   *feature.Task
+	own     Limit
+	env     *feature.Env
+	clients *stage.ClientMemory // nil if there is no limit
+	lowest  atomic.Pointer[Limit]
 
 	// Only the task uses the following fields.
 	voters    map[messages.ServerID]int64 // last reported limits; an unreachable voter keeps its entry
@@ -51,41 +48,15 @@ type Monitor struct {
 	level     zerolog.Level               // of the last message about the size
 }
 
-// NewMonitor returns the monitor of a server whose own limit is the given number of bytes. board is nil on a standalone server.
-func NewMonitor(bytes int64, calls *members.Calls, board *cluster.StatusBoard) *Monitor {
-	m := &Monitor{own: Limit{bytes, calls.Self()}, calls: calls, board: board, level: zerolog.InfoLevel}
-	m.lowest.Store(&m.own)
-	calls.Handle(callLimit, func(_ context.Context, _ *members.Request, response io.Writer) error {
-		return json.NewEncoder(response).Encode(bytes)
-	})
-	return m
-}
-
 // Lowest returns the limit that applies to this server.
 func (m *Monitor) Lowest() Limit { return *m.lowest.Load() }
 
-// Start monitors until Stop. size returns the tree's size in bytes, or 0 while the server has no tree. The findings about clients are
-// logged too.
-func (m *Monitor) Start(rt *engine.Runtime, size func() int64, clients func() []feature.Finding) {
-	log := rt.Log.With().Str("component", "memory").Logger()
-	limiter := engine.NewLimitedLogger(log, 1, logInterval, func() time.Time { return time.UnixMicro(rt.Clock.MonoUs()) })
-	m.task = feature.StartTask(rt, feature.TaskOptions{Name: "memory-monitor", Interval: roundInterval, Run: func(ctx context.Context) {
-		if m.board != nil {
-			m.refresh(ctx, &log)
-		}
-		m.report(limiter, size())
-		for _, f := range clients() {
-			limiter.Event(zerolog.WarnLevel, f.Code).Msg(f.Text)
-		}
-	}})
-}
-
-// Stop stops the monitoring. It may be called without Start.
-func (m *Monitor) Stop() { m.task.Stop() }
+// LowestBytes returns the size of that limit.
+func (m *Monitor) LowestBytes() int64 { return m.Lowest().Bytes }
 
 // refresh queries the other members if a query is due.
 func (m *Monitor) refresh(ctx context.Context, log *zerolog.Logger) {
-	s := m.board.Status()
+	s := m.env.Board.Status()
 	situation := fmt.Sprint(s.Leader, s.Epoch, s.Phase, s.Members.Version)
 	for _, l := range s.Learners {
 		situation += fmt.Sprint(" ", l.ID, l.Synced)
@@ -97,7 +68,7 @@ func (m *Monitor) refresh(ctx context.Context, log *zerolog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	before := m.Lowest()
-	m.update(s.Members, members.AskAll[int64](ctx, m.calls, callLimit, nil))
+	m.update(s.Members, members.AskAll[int64](ctx, m.env.Members, callLimit, nil))
 	if now := m.Lowest(); now != before {
 		log.Info().Int64("limit_bytes", now.Bytes).Uint8("server", uint8(now.Member)).Msg("using the lowest memory limit of the voters")
 	}

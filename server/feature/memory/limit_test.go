@@ -40,7 +40,8 @@ func TestLowestLimitOfTheVoters(t *testing.T) {
 func TestSizeIsLoggedAtALimitedRate(t *testing.T) {
 	var out bytes.Buffer
 	log := engine.NewLimitedLogger(zerolog.New(&out), 1, logInterval, func() time.Time { return time.Unix(1, 0) })
-	m := NewMonitor(1000, members.New(members.Options{}), nil)
+	m := &Monitor{level: zerolog.InfoLevel}
+	m.lowest.Store(&Limit{Bytes: 1000})
 	for _, size := range []int64{10, 799, 800, 900, 1000, 0, 1001, 900, 10, 10} {
 		m.report(log, size)
 	}

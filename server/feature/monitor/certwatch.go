@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 )
 
@@ -17,17 +17,17 @@ const interval = 2 * time.Second
 
 const maxRevocationsBytes = 64 << 20
 
-// Start starts the feature. It does nothing if no port uses TLS.
-func StartCertificates(env *words.Environment) (p feature.Parts, err error) {
+// StartCertificates starts the feature. It does nothing if no port uses TLS.
+func StartCertificates(env *feature.Env, certificates *tlsconfig.Uses) feature.Parts {
 	c := env.Config
 	if !c.UsesClientTLS() && c.QuorumTLS.KeyStore == "" && c.MetricsTLS.KeyStore == "" {
-		return p, nil
+		return feature.Parts{}
 	}
 	var findings atomic.Pointer[[]feature.Finding]
 	findings.Store(new([]feature.Finding))
 	check := func(context.Context) {
 		var found []feature.Finding
-		for _, p := range env.Certificates.Check() {
+		for _, p := range certificates.Check() {
 			found = append(found, feature.Finding{Code: p.Code, Degraded: p.Serious, Text: p.Text})
 			known := slices.ContainsFunc(*findings.Load(), func(f feature.Finding) bool { return f.Code == p.Code && f.Degraded })
 			if p.Serious && !known {
@@ -41,7 +41,7 @@ func StartCertificates(env *words.Environment) (p feature.Parts, err error) {
 	write := func(use string, text []byte) error { return disk.WriteFileAtomic(env.FS, prefix+use, text) }
 	failing := false
 	remember := func(context.Context) {
-		err := env.Certificates.RememberRevocations(read, write)
+		err := certificates.RememberRevocations(read, write)
 		if err != nil && !failing {
 			env.Runtime.Log.Warn().Str("component", "peer").Err(err).Msg("failed to remember revocations; a dropped one may not be reported")
 		}
@@ -55,5 +55,5 @@ func StartCertificates(env *words.Environment) (p feature.Parts, err error) {
 		task.Stop()
 		saver.Stop()
 	}
-	return feature.Parts{Stop: stop, Findings: func() []feature.Finding { return *findings.Load() }}, nil
+	return feature.Parts{Stop: stop, Findings: func() []feature.Finding { return *findings.Load() }}
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/connection"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 )
 
@@ -22,7 +21,7 @@ const (
 )
 
 // connectionFindings reports the connection limits that are reached now, or that have just caused a rejection.
-func connectionFindings(env *words.Environment) (found []feature.Finding) {
+func connectionFindings(env *feature.Env) (found []feature.Finding) {
 	limits := env.Config.Client
 	open, total := map[string]int{}, 0
 	for _, c := range env.Runtime.Conns.All() {

@@ -12,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -72,9 +71,10 @@ func (e elections) finding(nowUs int64) []feature.Finding {
 
 // electionWatch records the elections of the ensemble.
 type electionWatch struct {
-	env   *words.Environment
-	task  *feature.Task
-	known atomic.Pointer[elections] // is replaced, never modified
+	env      *feature.Env
+	restores func() int64
+	task     *feature.Task
+	known    atomic.Pointer[elections] // is replaced, never modified
 
 	// Only the task uses these.
 	epoch   uint32 // of the last established leader; 0 if there was none
@@ -82,8 +82,8 @@ type electionWatch struct {
 	copies  int    // rounds in which to copy the other members' records
 }
 
-func watchElections(env *words.Environment) *electionWatch {
-	w := &electionWatch{env: env}
+func watchElections(env *feature.Env, restores func() int64) *electionWatch {
+	w := &electionWatch{env: env, restores: restores}
 	w.known.Store(&elections{})
 	env.Members.Handle(callElections, w.serve)
 	w.task = feature.StartTask(env.Runtime, feature.TaskOptions{Name: "election-watch", Interval: checkInterval, Run: w.check})
@@ -101,7 +101,7 @@ func (w *electionWatch) check(ctx context.Context) {
 	}
 	known := maps.Clone(*w.known.Load())
 	if s.Epoch != w.epoch {
-		planned := s.Transfers + w.env.Restores.Started()
+		planned := s.Transfers + w.restores()
 		if w.epoch != 0 { // a server that has just started cannot tell when or why its leader was elected
 			known.merge(elections{s.Epoch: {Planned: planned != w.planned, Fault: planned != w.planned && s.TransferFault != ""}}, now)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 )
@@ -24,8 +23,8 @@ var texts = []struct{ name, text string }{
 	{engine.JobSync, "its synchronization with the leader fails"},
 }
 
-// Start returns the findings and the metric of the server's jobs.
-func StartJobs(env *words.Environment) (feature.Parts, error) {
+// StartJobs returns the findings and the metric of the server's jobs.
+func StartJobs(env *feature.Env) feature.Parts {
 	var p feature.Parts
 	for _, t := range texts {
 		p.Metrics = append(p.Metrics, Gauge(t.name, func() []feature.Finding { return findings(env, t.name, t.text) }))
@@ -36,7 +35,7 @@ func StartJobs(env *words.Environment) (feature.Parts, error) {
 		}
 		return all
 	}
-	return p, nil
+	return p
 }
 
 // Gauge returns a job's series of troupe_background_job_failing, which is 1 while one of the job's findings degrades the status.
@@ -52,7 +51,7 @@ func Gauge(name string, findings func() []feature.Finding) prometheus.Collector 
 	})
 }
 
-func findings(env *words.Environment, name, str string) (all []feature.Finding) {
+func findings(env *feature.Env, name, str string) (all []feature.Finding) {
 	s, _ := env.Ensemble()
 	for _, job := range needed(s, name) {
 		err := env.Runtime.Metrics.Jobs.Failure(job)

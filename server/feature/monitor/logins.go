@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/connection"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 )
 
@@ -13,7 +12,7 @@ import (
 const recentMissingLogin = 10 * time.Minute
 
 // loginFindings reports that clients have recently been refused for having no login.
-func loginFindings(env *words.Environment) []feature.Finding {
+func loginFindings(env *feature.Env) []feature.Finding {
 	rt := env.Runtime
 	address := connection.MissingLoginSince(rt, rt.Clock.MonoUs()-recentMissingLogin.Microseconds())
 	if address == "" {

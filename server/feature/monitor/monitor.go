@@ -13,7 +13,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster/zab"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 )
 
@@ -43,8 +42,8 @@ type monitor struct {
 	summary    atomic.Pointer[string] // nil unless the status reports pauses
 }
 
-// Start starts the feature.
-func StartPauses(env *words.Environment) (feature.Parts, error) {
+// StartPauses starts the feature.
+func StartPauses(env *feature.Env) feature.Parts {
 	rt := env.Runtime
 	m := &monitor{rt: rt, throttling: newThrottling(os.DirFS("/"))}
 	var late atomic.Int64
@@ -60,12 +59,12 @@ func StartPauses(env *words.Environment) (feature.Parts, error) {
 			}
 		},
 	})
-	return feature.Parts{Stop: task.Stop, Findings: m.findings}, nil
+	return feature.Parts{Stop: task.Stop, Findings: m.findings}
 }
 
 // leaderless returns a time for which the server has had no working leader up to now, or 0 if it has one. Connections stop answering
 // long before the server gives up on a silent leader, so a missing heartbeat counts too. Heartbeats are at most half a tick apart.
-func leaderless(env *words.Environment) time.Duration {
+func leaderless(env *feature.Env) time.Duration {
 	lease := &env.Runtime.Lease
 	now := env.Runtime.Clock.MonoUs()
 	overdue := max(env.Config.Session.Tick*2/3, 2*sampleInterval)

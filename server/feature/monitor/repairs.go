@@ -14,7 +14,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 )
 
@@ -58,8 +57,8 @@ type entry struct {
 	at time.Duration
 }
 
-// Start starts the verification, and reports the store's repairs.
-func StartRepairs(env *words.Environment) (feature.Parts, error) {
+// StartRepairs starts the verification, and reports the store's repairs.
+func StartRepairs(env *feature.Env) feature.Parts {
 	clock, rate := env.Runtime.Clock, env.Config.Data.VerifyRate
 	r := &reporter{store: env.Store, now: func() time.Duration { return time.Duration(clock.MonoUs()) * time.Microsecond }}
 	if e := env.Config.Ensemble; e.HasID && e.Distributed() {
@@ -104,11 +103,11 @@ func StartRepairs(env *words.Environment) (feature.Parts, error) {
 		counter("verified_bytes_total", "Bytes of snapshots and log that the background verification has checked.", verified.Load),
 		gauge("verify_last_pass_timestamp_seconds", "Unix time at which the background verification last completed a pass, or 0.",
 			func() float64 { return float64(lastPassMs.Load()) / 1000 }),
-	}}, nil
+	}}
 }
 
 // withoutLog reports whether this server is an observer that writes no snapshots, and therefore cannot repair any.
-func withoutLog(env *words.Environment) bool {
+func withoutLog(env *feature.Env) bool {
 	return !env.Config.Ensemble.SyncEnabled && env.Board != nil && env.Board.Status().State == messages.Observing
 }
 

@@ -3,21 +3,20 @@ package monitor
 import (
 	"slices"
 
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 )
 
-// StartSymptoms starts the feature.
-func StartSymptoms(env *words.Environment) (feature.Parts, error) {
+// StartSymptoms starts the feature. restores returns the number of restores, each of which ends with an election.
+func StartSymptoms(env *feature.Env, restores func() int64) feature.Parts {
 	ofClients := func() []feature.Finding {
 		return slices.Concat(connectionFindings(env), loginFindings(env), overloadFindings(env.Runtime))
 	}
-	if env.Board == nil || env.Members == nil {
-		return feature.Parts{Findings: ofClients}, nil
+	if env.Board == nil {
+		return feature.Parts{Findings: ofClients}
 	}
-	w := watchElections(env)
+	w := watchElections(env, restores)
 	return feature.Parts{
 		Stop:     w.task.Stop,
 		Findings: func() []feature.Finding { return append(ofClients(), w.findings()...) },
-	}, nil
+	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -50,20 +51,26 @@ func (h *Hold) Active() bool {
 	return h.clock.MonoUs() < h.untilUs
 }
 
-// Request asks the leader for a hold. After a move it always does, because a preferred member may appear later, and it also asks the other
-// members in the background, because any may lead next. The request for a plan is repeated, so it causes a call only while features show
-// that another member is preferred and the leader is not. The calls continue if ctx is canceled, because a transfer has already happened.
-func Request(ctx context.Context, calls *members.Calls, features []messages.FeatureEntry, leader messages.ServerID, d time.Duration) error {
+// HoldLeader asks the leader for a hold, and logs a failure. After a move it always does, because a preferred member may appear later, and
+// it also asks the other members in the background, because any may lead next. The request for a plan is repeated, so it causes a call only
+// while features show that another member is preferred and the leader is not. The calls continue if ctx is canceled, because a transfer has
+// already happened.
+func HoldLeader(ctx context.Context, env *feature.Env, leader messages.ServerID, d time.Duration) {
+	calls := env.Members
+	status, _ := env.Ensemble()
+	features := status.Features
 	preferred := func(e messages.FeatureEntry) bool { return e.Features&messages.FeaturePreferred != 0 }
 	leaderPreferred := slices.ContainsFunc(features, func(e messages.FeatureEntry) bool { return e.Server == leader && preferred(e) })
-	if calls == nil || leader == 0 || (d == AfterPlan && (leaderPreferred || !slices.ContainsFunc(features, preferred))) {
-		return nil
+	if leader == 0 || (d == AfterPlan && (leaderPreferred || !slices.ContainsFunc(features, preferred))) {
+		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	context.AfterFunc(ctx, cancel) // the calls to the other members may outlast this function
 	for _, id := range slices.DeleteFunc(calls.IDs(), func(id messages.ServerID) bool { return id == leader || d == AfterPlan }) {
 		go func() { _, _ = members.Ask[struct{}](ctx, calls, id, callHold, d) }()
 	}
-	_, err := members.Ask[struct{}](ctx, calls, leader, callHold, d)
-	return err
+	if _, err := members.Ask[struct{}](ctx, calls, leader, callHold, d); err != nil {
+		env.Runtime.Log.Warn().Err(err).Uint8("leader", uint8(leader)).
+			Msg("failed to suspend leader.prefer on the leader; if that key is set, the leadership may move to a preferred member")
+	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -19,7 +19,7 @@ const (
 
 // condition is the response to conditionCall.
 type condition struct {
-	words.Condition
+	feature.Condition
 	Stuck bool `json:"stuck"` // a stage of its pipeline does not process messages
 }
 
@@ -31,10 +31,10 @@ func (p *Prober) condition() condition {
 
 // conditions queries the servers for which ask is true. It returns the conditions of those that respond, and the servers that are stuck.
 func (p *Prober) conditions(ctx context.Context, ask map[messages.ServerID]bool,
-) (found map[messages.ServerID]words.Condition, stuck map[messages.ServerID]bool) {
+) (found map[messages.ServerID]feature.Condition, stuck map[messages.ServerID]bool) {
 	ctx, cancel := context.WithTimeout(ctx, conditionTimeout)
 	defer cancel()
-	found = map[messages.ServerID]words.Condition{}
+	found = map[messages.ServerID]feature.Condition{}
 	stuck = map[messages.ServerID]bool{}
 	var mu sync.Mutex
 	var all sync.WaitGroup

@@ -119,10 +119,10 @@ func (p *Prober) touchIfSpawned(name string) error {
 
 // recovering reports whether a recovery has made progress within the given time.
 func (p *Prober) recovering(within time.Duration) bool {
-	if p.env.RecoveryUs == nil {
+	if p.server.RecoveryUs == nil {
 		return false
 	}
-	last := p.env.RecoveryUs()
+	last := p.server.RecoveryUs()
 	return last != 0 && p.env.Runtime.Clock.MonoUs()-last < within.Microseconds()
 }
 

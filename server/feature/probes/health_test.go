@@ -16,8 +16,8 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 func TestText(t *testing.T) {
@@ -51,10 +51,10 @@ func TestLive(t *testing.T) {
 	links := stage.Links{Request: spawn("request"), Commit: spawn("commit"), Final: spawn("final")}
 	view := &actors.View{Role: stage.RoleFollower, Links: links}
 	progress := int64(0)
-	env := &words.Environment{
-		Config: config.Default(), Runtime: rt, View: func() *actors.View { return view }, RecoveryUs: func() int64 { return progress },
+	env := &feature.Env{
+		Config: config.Default(), Runtime: rt, View: func() *actors.View { return view },
 	}
-	p := New(env)
+	p := New(env, Controls{RecoveryUs: func() int64 { return progress }})
 	if checks := p.Live(); Failed(checks) || len(checks) != 3 {
 		t.Errorf("a pipeline that works: %v", checks)
 	}
@@ -116,7 +116,7 @@ func TestLiveChecksThePeersDiskActor(t *testing.T) {
 		t.Fatal(err)
 	}
 	noView := func() *actors.View { return nil }
-	p := New(&words.Environment{Config: config.Default(), Runtime: rt, View: noView, Board: &cluster.StatusBoard{}})
+	p := New(&feature.Env{Config: config.Default(), Runtime: rt, View: noView, Board: &cluster.StatusBoard{}}, Controls{})
 	if checks := p.Live(); Failed(checks) {
 		t.Errorf("an idle disk actor: %v", checks)
 	}

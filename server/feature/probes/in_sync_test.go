@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // TestJudge checks that the ensemble's quorum rule decides which members are safe to stop.
@@ -40,9 +40,9 @@ func TestJudge(t *testing.T) {
 		for _, id := range c.inStep {
 			inStep[id] = true
 		}
-		conditions := map[messages.ServerID]words.Condition{}
+		conditions := map[messages.ServerID]feature.Condition{}
 		for _, id := range c.inStep {
-			conditions[id] = words.Condition{}
+			conditions[id] = feature.Condition{}
 		}
 		s, err := judge(m, 1, inStep, conditions)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // Standing is the state of all members at one moment, as seen by the leader.
@@ -58,7 +58,7 @@ func (s *Standing) CheckStop(id messages.ServerID) error {
 
 // Judge decides which members are safe to stop, without I/O. The status s is the leader's, after a heartbeat that it sent at askedUs. A
 // voter must have logged the transaction zxid. The map holds the conditions of the members that responded, including the leader.
-func Judge(s cluster.Status, askedUs int64, zxid messages.Zxid, conditions map[messages.ServerID]words.Condition) (*Standing, error) {
+func Judge(s cluster.Status, askedUs int64, zxid messages.Zxid, conditions map[messages.ServerID]feature.Condition) (*Standing, error) {
 	if !leads(s) {
 		return nil, errNotLeading
 	}
@@ -73,7 +73,7 @@ func Judge(s cluster.Status, askedUs int64, zxid messages.Zxid, conditions map[m
 
 // judge applies the ensemble's quorum rule to decide which members are safe to stop.
 func judge(m messages.Membership, leader messages.ServerID, inSync map[messages.ServerID]bool,
-	conditions map[messages.ServerID]words.Condition,
+	conditions map[messages.ServerID]feature.Condition,
 ) (*Standing, error) {
 	rule, err := quorum.RuleOf(m)
 	if err != nil {

@@ -8,13 +8,27 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
+// Controls connect a Prober to its server.
+type Controls struct {
+	// RecoveryUs returns when a recovery last reported progress, in monotonic microseconds, or 0. It may be nil.
+	RecoveryUs func() int64
+	// MoveLeader transfers this leader's leadership, and returns when the successor leads.
+	MoveLeader func(ctx context.Context, to messages.ServerID) error
+	// CheckRestart returns an error if the binary that Restart would execute rejects this server's arguments or configuration.
+	CheckRestart func(context.Context) error
+	// Restart starts an orderly shutdown, after which the process re-executes its binary. It is nil if the server is embedded.
+	Restart func() error
+}
+
 // Prober runs the probes of one server. It is safe for concurrent use.
 type Prober struct {
-	env      *words.Environment
+	env      *feature.Env
+	server   Controls
 	started  time.Time     // includes the monotonic clock reading
 	timeout  time.Duration // timeout for an actor to process a probe message
 	live     shared[[]Check]
@@ -33,19 +47,28 @@ const (
 	zxidCall       = "zxid"        // returns the last applied zxid
 )
 
-// New creates a server's Prober and registers its handlers for calls from other members.
-func New(env *words.Environment) *Prober {
-	p := &Prober{env: env, started: time.Now(), timeout: stageTimeout}
-	if env.Members == nil {
-		return p
-	}
+// New creates a server's Prober.
+func New(env *feature.Env, server Controls) *Prober {
+	return &Prober{env: env, server: server, started: time.Now(), timeout: stageTimeout}
+}
+
+// Start adds the routes, and registers the handlers for calls from other members.
+func (p *Prober) Start() feature.Parts {
+	env := p.env
 	members.HandleJSON(env.Members, standingCall, func(ctx context.Context, _ struct{}) (any, error) { return p.asLeader(ctx) })
 	members.HandleJSON(env.Members, processCall, func(context.Context, struct{}) (any, error) { return p.process(), nil })
 	members.HandleJSON(env.Members, conditionCall, func(context.Context, struct{}) (any, error) { return p.condition(), nil })
 	members.HandleJSON(env.Members, restartCall, p.restartSelf)
 	members.HandleJSON(env.Members, moveLeaderCall, p.moveLeader)
 	members.HandleJSON(env.Members, zxidCall, func(context.Context, struct{}) (any, error) { return p.appliedZxid() })
-	return p
+	return feature.Parts{Routes: []feature.Route{
+		{Pattern: "GET /livez", Public: true, Handler: probeHandler("livez", p.Live)},
+		{Pattern: "GET /readyz", Public: true, Handler: probeHandler("readyz", p.ReadyAndResponsive)},
+		{Pattern: "GET /safe-to-stop", Public: true, Handler: p.safeToStopRoute, Strict: true, Parameters: []string{"member", "wait", "verbose"}},
+		env.Handle(GetPlan, feature.Rule{Need: access.Viewer}, p.planRoute),
+		env.Handle(RestartMember, feature.Rule{Need: access.Operator, Audit: "restart"}, p.restartRoute),
+		env.Handle(TransferLeadership, feature.Rule{Need: access.Operator, Audit: "move_leader"}, p.transferRoute),
+	}}
 }
 
 // LeaderZxid returns the zxid of the last transaction that this server's leader has applied. A standalone server returns its own.
@@ -88,9 +111,7 @@ func (p *Prober) process() process {
 		Release: p.env.Build.Version, Commit: p.env.Build.Commit,
 	}
 	x.Host, _ = os.Hostname() // empty on failure
-	if p.env.ClientAddress != nil {
-		x.Client = p.env.ClientAddress()
-	}
+	x.Client = p.env.ClientAddress()
 	if s, member := p.env.Ensemble(); member && s.State != messages.Looking {
 		x.Leader = s.Leader
 	}

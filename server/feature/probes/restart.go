@@ -115,12 +115,6 @@ type restartRequest struct {
 	Force bool `json:"force"` // restart even if that interrupts writes
 }
 
-// Restart asks a member to restart.
-func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) error {
-	_, err := members.Ask[process](ctx, p.env.Members, id, restartCall, restartRequest{Force: force})
-	return err
-}
-
 // transferTimeout limits the leadership transfer that precedes a restart. With slow disks, the wait for the successor and its election may
 // each take syncLimit, which is 10 s by default.
 const transferTimeout = 25 * time.Second
@@ -129,13 +123,11 @@ var errEmbedded = errors.New("this server is embedded in another application; re
 
 // restartSelf restarts this server. If it is the leader, it transfers leadership first.
 func (p *Prober) restartSelf(ctx context.Context, o restartRequest) (any, error) {
-	if p.env.Restart == nil {
+	if p.server.Restart == nil {
 		return nil, errEmbedded
 	}
-	if p.env.CheckRestart != nil { // Force does not skip this check, because the server would not come back
-		if err := p.env.CheckRestart(ctx); err != nil {
-			return nil, fmt.Errorf("not restarted: %w", err)
-		}
+	if err := p.server.CheckRestart(ctx); err != nil { // Force does not skip this check, because the server would not come back
+		return nil, fmt.Errorf("not restarted: %w", err)
 	}
 	if !o.Force {
 		if err := p.CheckStop(p.env.Members.Self()); err != nil {
@@ -147,7 +139,7 @@ func (p *Prober) restartSelf(ctx context.Context, o restartRequest) (any, error)
 			return nil, fmt.Errorf("not restarted: %w", err)
 		}
 	}
-	return p.process(), p.env.Restart()
+	return p.process(), p.server.Restart()
 }
 
 // Move describes a leadership transfer.
@@ -171,7 +163,7 @@ func (m Move) Request(ctx context.Context, calls *members.Calls) (Move, error) {
 }
 
 func (p *Prober) moveLeader(ctx context.Context, m Move) (Move, error) {
-	if p.env.MoveLeader == nil {
+	if p.env.Board == nil {
 		return m, errors.New("this server is standalone: there is no other server to transfer leadership to")
 	}
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
@@ -179,7 +171,7 @@ func (p *Prober) moveLeader(ctx context.Context, m Move) (Move, error) {
 	if m.From = p.env.Members.Self(); m.From == m.To {
 		return m, nil
 	}
-	if err := p.env.MoveLeader(ctx, m.To); err != nil {
+	if err := p.server.MoveLeader(ctx, m.To); err != nil {
 		return m, fmt.Errorf("leadership transfer failed: %w", err)
 	}
 	s, _ := p.env.Ensemble()

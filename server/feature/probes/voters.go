@@ -5,14 +5,14 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // slowDiskSeconds is the age of a disk operation at which a disk is no longer relied on, even if a long syncLimit still tolerates it.
 const slowDiskSeconds = 10
 
 // Working reports whether a server's disk can be relied on.
-func Working(c words.Condition) bool {
+func Working(c feature.Condition) bool {
 	return !c.DiskStalled && !c.SnapshotsStalled && c.DiskWaitSeconds < slowDiskSeconds
 }
 
@@ -23,7 +23,7 @@ type Voters struct {
 	// InSync reports whether a voter has the leader's transactions and logs new ones.
 	InSync func(messages.ServerID) bool
 	// Conditions has an entry for each server that has responded. A server without an entry is not relied on in an election.
-	Conditions map[messages.ServerID]words.Condition
+	Conditions map[messages.ServerID]feature.Condition
 }
 
 // Reliable reports whether a quorum can rely on a voter.

@@ -34,7 +34,7 @@ type conn struct {
 
 // order is the argument of callMember. Without Conns, it only requests a report on all connections.
 type order struct {
-	options
+	Request
 	Conns           []conn              // limits the order to these sessions
 	TurnAway, Close bool                // what to do with them
 	Receivers       []messages.ServerID // the members that turn no session away
@@ -98,7 +98,7 @@ func (c conn) hasUser(users []string) bool {
 }
 
 // omits reports whether the options exclude a client. An unknown client could be any user.
-func (o options) omits(c conn) bool {
+func (o Request) omits(c conn) bool {
 	return (len(o.Only) > 0 && !c.hasUser(o.Only)) || (len(o.Omit) > 0 && (c.Names == nil || c.hasUser(o.Omit)))
 }
 

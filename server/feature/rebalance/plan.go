@@ -5,17 +5,17 @@ import "github.com/troupekeeper/troupe/messages"
 // The spread is even within evenPercent of the mean. A plan aims at aimPercent, so that the next few clients do not undo its result.
 const evenPercent, aimPercent = 10, 5
 
-// load is the number of a member's clients, now and after the planned moves.
-type load struct {
+// Load is the number of a member's clients, now and after the planned moves.
+type Load struct {
 	Member  messages.ServerID `json:"member"`
 	Clients int               `json:"clients"`
 	Planned int               `json:"planned"`
 	movable []conn
 }
 
-// plan is the response of both routes.
-type plan struct {
-	Members []*load        `json:"members"`
+// Plan is the response of both routes.
+type Plan struct {
+	Members []*Load        `json:"members"`
 	Even    bool           `json:"even"`
 	Moves   int            `json:"moves"`
 	Skipped map[string]int `json:"skipped"` // by conn.Skip
@@ -30,7 +30,7 @@ type plan struct {
 
 // choose completes the plan with moves from the fullest member to the emptiest one. It returns the connections to close, and the members
 // that need more clients.
-func (p *plan) choose() (moves []conn, receivers []messages.ServerID) {
+func (p *Plan) choose() (moves []conn, receivers []messages.ServerID) {
 	total := 0
 	for _, l := range p.Members {
 		l.Planned = l.Clients
@@ -38,7 +38,8 @@ func (p *plan) choose() (moves []conn, receivers []messages.ServerID) {
 	}
 	p.Even = p.within(evenPercent, total)
 	for !p.within(aimPercent, total) {
-		from, to := &load{}, p.Members[0]
+		from := &Load{}
+		to := p.Members[0]
 		for _, l := range p.Members {
 			if len(l.movable) > 0 && l.Planned > from.Planned {
 				from = l
@@ -63,7 +64,7 @@ func (p *plan) choose() (moves []conn, receivers []messages.ServerID) {
 }
 
 // within reports whether each planned number differs from the mean by at most a percentage, or by less than one client.
-func (p *plan) within(percent, total int) bool {
+func (p *Plan) within(percent, total int) bool {
 	n := len(p.Members)
 	for _, l := range p.Members {
 		if d := max(l.Planned*n-total, total-l.Planned*n); d >= n && d*100 > percent*total {

@@ -24,9 +24,9 @@ func TestPlan(t *testing.T) {
 		{"a member at the mean keeps its clients", []int{100, 50, 0}, []int{0, 50, 0}, "[100 50 0] 0 moves to [], even false"},
 		{"no members", nil, nil, "[] 0 moves to [], even true"},
 	} {
-		var p plan
+		var p Plan
 		for i, n := range c.clients {
-			p.Members = append(p.Members, &load{Member: messages.ServerID(i + 1), Clients: n, movable: make([]conn, c.movable[i])})
+			p.Members = append(p.Members, &Load{Member: messages.ServerID(i + 1), Clients: n, movable: make([]conn, c.movable[i])})
 		}
 		moves, receivers := p.choose()
 		var planned []int

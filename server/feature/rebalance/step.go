@@ -27,7 +27,7 @@ const (
 
 // send gives an order to all members. It returns all reported connections, and the loads of the members that are to be balanced. The
 // error names those of them that have failed.
-func (s *service) send(o order) (conns []conn, loads []*load, err error) {
+func (s *service) send(o order) (conns []conn, loads []*Load, err error) {
 	ctx, cancel := context.WithTimeout(s.running, callTimeout)
 	defer cancel()
 	for _, a := range members.AskAll[report](ctx, s.env.Members, callMember, o) {
@@ -40,7 +40,7 @@ func (s *service) send(o order) (conns []conn, loads []*load, err error) {
 		case a.Err != nil:
 			err = errors.Join(err, fmt.Errorf("no report from server %d (see troupe status): %s", a.ID, members.Problem(a.Err, callTimeout)))
 		default:
-			loads = append(loads, &load{Member: a.ID, Clients: len(a.Value.Conns)})
+			loads = append(loads, &Load{Member: a.ID, Clients: len(a.Value.Conns)})
 		}
 	}
 	return conns, loads, err
@@ -48,15 +48,15 @@ func (s *service) send(o order) (conns []conn, loads []*load, err error) {
 
 // step returns a new plan, and makes its first o.Count moves. It runs on the leader, so that one lock excludes all other moves. It ignores
 // the caller's context, because the disconnected clients depend on it.
-func (s *service) step(_ context.Context, o options) (*plan, error) {
+func (s *service) step(_ context.Context, o Request) (*Plan, error) {
 	if o.Count > 0 {
 		if !s.moving.TryLock() {
 			return nil, errors.New("another rebalance is in progress")
 		}
 		defer s.moving.Unlock()
 	}
-	conns, loads, err := s.send(order{options: o})
-	p := &plan{Members: loads, Skipped: map[string]int{}}
+	conns, loads, err := s.send(order{Request: o})
+	p := &Plan{Members: loads, Skipped: map[string]int{}}
 	p.Unmatched = slices.DeleteFunc(slices.Clone(o.Omit), func(user string) bool {
 		return slices.ContainsFunc(conns, func(c conn) bool { return c.hasUser([]string{user}) })
 	})
@@ -70,7 +70,7 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 		} else if c.returns >= maxReturns {
 			c.Skip = cmp.Or(c.Skip, "returned")
 		}
-		switch i := slices.IndexFunc(loads, func(l *load) bool { return l.Member == c.Member }); {
+		switch i := slices.IndexFunc(loads, func(l *Load) bool { return l.Member == c.Member }); {
 		case i < 0:
 		case c.Skip != "":
 			p.Skipped[c.Skip]++
@@ -83,10 +83,10 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 	if err != nil || len(moves) == 0 {
 		return p, err
 	}
-	if _, _, err := s.send(order{Conns: moves, TurnAway: true, Receivers: receivers, options: o}); err != nil {
+	if _, _, err := s.send(order{Conns: moves, TurnAway: true, Receivers: receivers, Request: o}); err != nil {
 		return nil, err
 	}
-	conns, _, err = s.send(order{Conns: moves, Close: true, options: o})
+	conns, _, err = s.send(order{Conns: moves, Close: true, Request: o})
 	for _, c := range conns {
 		moves = slices.DeleteFunc(moves, func(m conn) bool { return c.is(m) && c.Skip != "" })
 	}
@@ -98,7 +98,7 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 // await keeps sessions alive until their clients have reconnected, and records the results. It takes at least a second, which limits the
 // pace. Some clients never resume a session, so a similar new one counts as a reconnect. That guess may be wrong, so the old session is
 // still kept alive.
-func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID, known map[messages.SessionID]bool) {
+func (s *service) await(p *Plan, pending []conn, receivers []messages.ServerID, known map[messages.SessionID]bool) {
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(s.running, maxWait)
 	defer cancel()

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/recovery/recoverystep"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -45,13 +46,14 @@ type Options struct {
 // Service reports one server's state to the other members and queries theirs.
 type Service struct {
 	o             Options
+	env           *feature.Env
 	secondLeaders atomic.Pointer[[]SecondLeader]
 	ordered       atomic.Uint32 // the epoch of the stored order while it is being checked
 	watch         watch
 }
 
-// New creates the service and registers its handlers for calls from other members.
-func New(o Options) *Service {
+// newService creates the service and registers its handlers for calls from other members.
+func newService(o Options) *Service {
 	s := &Service{o: o}
 	o.Members.Handle(stateCall, func(_ context.Context, _ *members.Request, answer io.Writer) error {
 		return json.NewEncoder(answer).Encode(s.state())

@@ -19,7 +19,7 @@ func TestInterruptedSurveyConfirmsNoRecovery(t *testing.T) {
 	}
 	board := &cluster.StatusBoard{}
 	board.PutPeer(cluster.PeerStatus{ID: 1, State: messages.Looking, Members: ensemble, Candidacy: &cluster.Candidacy{Last: 7}})
-	s := New(Options{
+	s := newService(Options{
 		Members: members.New(members.Options{Self: 1}), Board: board,
 		TxnTime: func(messages.Zxid) int64 { return 1 }, Now: func() int64 { return 2 },
 	})

@@ -170,11 +170,8 @@ type SecondLeader struct {
 }
 
 // SecondLeaders returns the result of this server's last probe of the addresses that a recovery abandoned, ordered by server id. Any
-// entry means that the ensemble is split. It does not block, and returns nil for a nil Service. The caller must not modify the result.
+// entry means that the ensemble is split. It does not block. The caller must not modify the result.
 func (s *Service) SecondLeaders() []SecondLeader {
-	if s == nil {
-		return nil
-	}
 	if found := s.secondLeaders.Load(); found != nil {
 		return *found
 	}

@@ -21,7 +21,7 @@ const (
 
 // sessionDelay returns the maximum time for which the leader refuses new sessions, or 0 if this server is not serving.
 func (s *Service) sessionDelay() (delay time.Duration) {
-	if view := s.o.View(); view != nil {
+	if view := s.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) { delay = time.Duration(t.SessionDelay()) * time.Millisecond })
 	}
 	return delay
@@ -30,10 +30,11 @@ func (s *Service) sessionDelay() (delay time.Duration) {
 // awaitSessions waits until the restored ensemble serves a new session. Once that session exists, later leaders no longer delay new
 // sessions either.
 func (s *Service) awaitSessions(ctx context.Context, emit func(*Report)) error {
-	began, delay := s.o.Clock.MonoUs(), s.sessionDelay()
+	began := s.env.Runtime.Clock.MonoUs()
+	delay := s.sessionDelay()
 	for timeout := reportInterval; ; {
 		err := s.trySession(ctx, timeout)
-		waited := time.Duration(s.o.Clock.MonoUs()-began) * time.Microsecond
+		waited := time.Duration(s.env.Runtime.Clock.MonoUs()-began) * time.Microsecond
 		switch {
 		case err == nil:
 			return nil
@@ -51,13 +52,10 @@ var errNoSession = errcode.AwaitsSessions.Mark(errors.New("the ensemble does not
 // trySession opens a session and sends a request through the leader, because opening a local session does not involve the leader. On
 // failure it returns only after the whole timeout, so callers need no backoff of their own.
 func (s *Service) trySession(ctx context.Context, timeout time.Duration) error {
-	if s.o.Connect == nil {
-		return nil
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer s.o.Clock.After(timeout, cancel).Stop()
-	c, err := s.o.Connect(ctx)
+	defer s.env.Runtime.Clock.After(timeout, cancel).Stop()
+	c, err := s.env.Connect(ctx, "127.0.0.1", nil)
 	if err == nil {
 		defer c.Abandon()
 		if err = c.Sync(ctx, messages.RootPath); err == nil {

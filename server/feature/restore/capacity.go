@@ -35,8 +35,8 @@ func (s *Service) serveCapacity(_ context.Context, r *members.Request, answer io
 	if r.Read(&need) != nil || need == 0 || headroom.ForTree() < need {
 		runtime.GC()
 	}
-	c := capacity{Dir: s.o.Store.Dir().SnapshotDir, Memory: headroom.ForTree()}
-	if c.Disk, err = s.o.FS.Free(c.Dir); err != nil {
+	c := capacity{Dir: s.env.Store.Dir().SnapshotDir, Memory: headroom.ForTree()}
+	if c.Disk, err = s.env.FS.Free(c.Dir); err != nil {
 		return err
 	}
 	return json.NewEncoder(answer).Encode(c)
@@ -46,7 +46,7 @@ func (s *Service) serveCapacity(_ context.Context, r *members.Request, answer io
 func askAll[T any](ctx context.Context, s *Service, name string, arguments any) []members.Answer[T] {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	return members.AskAll[T](ctx, s.o.Members, name, arguments)
+	return members.AskAll[T](ctx, s.env.Members, name, arguments)
 }
 
 // checkMembers returns an error if a member other than the leader cannot hold a tree of the given size, and a warning for each member

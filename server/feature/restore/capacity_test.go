@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -28,7 +29,7 @@ func TestCheckMembers(t *testing.T) {
 			t.Errorf("%+v: warnings %q", c, warnings)
 		}
 		if (err == nil) != (c.refusal == "") ||
-			err != nil && (!strings.Contains(err.Error(), c.refusal) || statusOf(err) != http.StatusInsufficientStorage) {
+			(err != nil && (!strings.Contains(err.Error(), c.refusal) || feature.StatusOf(err) != http.StatusInsufficientStorage)) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

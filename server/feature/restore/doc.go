@@ -2,6 +2,8 @@
 // which verifies it, saves the current state, and performs the restore. cluster/internal/peer/restore.go describes the effect on the
 // ensemble.
 //
+// The package also restores single subtrees, and reads the history of nodes.
+//
 // Invariants:
 //
 //   - Nothing changes until the whole backup has been verified, the members that respond have room for it, and

@@ -41,7 +41,7 @@ const spareBytes = 64 << 20
 const nodeBytes = 64
 
 func (s *Service) leads() bool {
-	v := s.o.View()
+	v := s.env.View()
 	return v != nil && (v.Role == stage.RoleLeader || v.Role == stage.RoleStandalone)
 }
 
@@ -54,10 +54,10 @@ func (s *Service) execute(ctx context.Context, q *Request, r *members.Request, p
 		return nil, problem(http.StatusConflict, errors.New("nothing was restored: another restore is in progress; wait for it to finish"))
 	}
 	defer s.current.CompareAndSwap(p, nil)
-	begun := s.o.Clock.MonoUs()
+	begun := s.env.Runtime.Clock.MonoUs()
 	outcome, err := s.steps(ctx, q, r, p)
 	if outcome != nil && !outcome.Already {
-		outcome.Seconds = float64((s.o.Clock.MonoUs()-begun)/1000) / 1000
+		outcome.Seconds = float64((s.env.Runtime.Clock.MonoUs()-begun)/1000) / 1000
 	}
 	return outcome, err
 }
@@ -65,7 +65,7 @@ func (s *Service) execute(ctx context.Context, q *Request, r *members.Request, p
 func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *progress) (*Outcome, error) {
 	emit := p.emit
 	unchanged := func(err error) error { return fmt.Errorf("nothing was restored: %w", err) }
-	if err := disk.MkdirDurable(s.o.FS, s.o.Dir); err != nil {
+	if err := disk.MkdirDurable(s.env.FS, s.dir); err != nil {
 		return nil, unchanged(err)
 	}
 	hasTurn := false
@@ -94,11 +94,11 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	if err != nil {
 		return nil, unchanged(err)
 	}
-	view := s.o.View()
+	view := s.env.View()
 	if view == nil {
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
 	}
-	foreign := q.AtMs == 0 && q.AtZxid == 0 && (info.Ensemble == 0 || info.Ensemble != s.o.Store.EnsembleID())
+	foreign := q.AtMs == 0 && q.AtZxid == 0 && (info.Ensemble == 0 || info.Ensemble != s.env.Store.EnsembleID())
 	if foreign { // clients may have seen later writes in the backup's ensemble
 		restored.Fork(info.Zxid)
 	}
@@ -113,9 +113,8 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	}}
 	if !q.DryRun {
 		p.announce(zxid)
-		if first.Zxid = zxid.String(); s.o.Clients != nil {
-			first.Clients = optional(s.o.Clients())
-		}
+		first.Zxid = zxid.String()
+		first.Clients = optional(s.clientAddresses())
 	}
 	emit(first)
 	compared := make(chan Changes, 1) // runs concurrently with the save, which takes about as long
@@ -144,7 +143,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	}
 	outcome.Saved = s.saveLast(*saved, before, was)
 	s.mu.Lock()
-	s.last = done{from.sum, s.o.Clock.MonoUs(), *outcome, map[messages.ServerID]bool{r.From: true}}
+	s.last = done{from.sum, s.env.Runtime.Clock.MonoUs(), *outcome, map[messages.ServerID]bool{r.From: true}}
 	s.mu.Unlock()
 	if err := s.awaitSessions(ctx, emit); err != nil {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("the data was restored at %s and the previous data is saved in %s, but %w",
@@ -159,22 +158,22 @@ func (s *Service) check(ctx context.Context, from *source) (warnings []string, e
 	if err := s.checkFreeSpace(bytes + s.presentBytes()); err != nil {
 		return nil, err
 	}
-	return checkMembers(askAll[capacity](ctx, s, callCapacity, bytes), s.o.Members.Self(), bytes)
+	return checkMembers(askAll[capacity](ctx, s, callCapacity, bytes), s.env.Members.Self(), bytes)
 }
 
 // checkFreeSpace returns an error if the disk has too little free space for the restore.
 func (s *Service) checkFreeSpace(bytes int64) error {
-	free, err := s.o.FS.Free(s.o.Dir)
+	free, err := s.env.FS.Free(s.dir)
 	if need := bytes + spareBytes; err == nil && free < need {
 		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %s free, but the restore needs %s: free up disk space on the "+
-			"leader, server %d", s.o.Dir, text.FormatSize(free), text.FormatSize(need), s.o.Members.Self()))
+			"leader, server %d", s.dir, text.FormatSize(free), text.FormatSize(need), s.env.Members.Self()))
 	}
 	return err
 }
 
 // presentBytes returns the approximate size of a backup of the current data. The newest snapshot may be much smaller than that.
 func (s *Service) presentBytes() (bytes int64) {
-	if view := s.o.View(); view != nil {
+	if view := s.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) { bytes = min(t.DataSize()+nodeBytes*int64(t.NodeCount()), t.MemorySize()) })
 	}
 	return bytes
@@ -183,17 +182,17 @@ func (s *Service) presentBytes() (bytes int64) {
 // save backs up the current data.
 func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.Info, error) {
 	emit(&Report{Phase: PhaseSave})
-	stream, err := s.o.Backups.TakeAtOnce(ctx)
+	stream, err := s.backups.TakeAtOnce(ctx)
 	if err != nil {
 		return nil, file.Info{}, err
 	}
 	defer stream.Close()
-	name := path.Join(s.o.Dir, nameBefore(stream.Info))
-	info, err := file.Save(s.o.FS, name, stream, nil)
+	name := path.Join(s.dir, nameBefore(stream.Info))
+	info, err := file.Save(s.env.FS, name, stream, nil)
 	if err != nil {
 		return nil, info, err
 	}
-	return &Saved{Server: int(s.o.Members.Self()), File: name, Zxid: info.Zxid.String()}, info, nil
+	return &Saved{Server: int(s.env.Members.Self()), File: name, Zxid: info.Zxid.String()}, info, nil
 }
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
@@ -209,7 +208,7 @@ func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Z
 	if view.Role == stage.RoleStandalone {
 		return persistence.RestoreZxidAlone(view.LastZxid(), newest)
 	}
-	return persistence.RestoreZxid(s.o.Epoch(), newest)
+	return persistence.RestoreZxid(s.epoch(), newest)
 }
 
 // replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
@@ -217,7 +216,7 @@ func (s *Service) replace(
 	view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress, choice *userChoice,
 ) (*tree.Tree, error) {
 	outcome.Zxid, outcome.Nodes = zxid.String(), restored.Summary().Nodes-restored.EphemeralCount()
-	with, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
+	with, err := s.env.Store.PrepareReplacementOf(view.Tree, restored, zxid)
 	if err != nil {
 		return nil, fmt.Errorf("nothing was restored: %w", err)
 	}
@@ -226,7 +225,7 @@ func (s *Service) replace(
 		return nil, problem(http.StatusConflict, errors.New("nothing was restored: the users, limits or quotas have just changed; try again"))
 	}
 	// Another leader may have told the caller in the meantime that nothing was restored.
-	if now := s.o.View(); now == nil || now.Generation != view.Generation || !p.advance(preparing, replacing) {
+	if now := s.env.View(); now == nil || now.Generation != view.Generation || !p.advance(preparing, replacing) {
 		return nil, problem(http.StatusServiceUnavailable, errLeadershipLost)
 	}
 	p.emit(&Report{Phase: PhaseReplace, Zxid: outcome.Zxid})
@@ -235,7 +234,8 @@ func (s *Service) replace(
 		err error
 	}
 	answers := make(chan answer, 1)
-	s.o.Root.Send(s.o.Role, actors.ReplaceState{With: with, Done: func(was *tree.Tree, err error) { answers <- answer{was, err} }})
+	replace := actors.ReplaceState{With: with, Done: func(was *tree.Tree, err error) { answers <- answer{was, err} }}
+	s.env.Runtime.System.Root.Send(s.role(), replace)
 	a := <-answers
 	p.advance(replacing, decided)
 	if a.err != nil && a.was != nil && !errors.Is(a.err, actors.ErrRestoreLost) {
@@ -250,13 +250,13 @@ func (s *Service) saveLast(saved Saved, info file.Info, was *tree.Tree) Saved {
 	if was.LastZxid() == info.Zxid {
 		return saved
 	}
-	last := file.Of(was.Summary(), time.UnixMilli(s.o.Clock.WallMs()), s.o.Release, info.Members)
+	last := file.Of(was.Summary(), time.UnixMilli(s.env.Runtime.Clock.WallMs()), s.env.Build.Version, info.Members)
 	last.Ensemble, last.Timeline = info.Ensemble, info.Timeline
-	name := path.Join(s.o.Dir, nameBefore(last))
-	if _, err := file.SaveTree(s.o.FS, name, was, s.o.Store.Dir().DatabaseID, last); err != nil {
+	name := path.Join(s.dir, nameBefore(last))
+	if _, err := file.SaveTree(s.env.FS, name, was, s.env.Store.Dir().DatabaseID, last); err != nil {
 		return saved
 	}
-	if err := s.o.FS.Remove(saved.File); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := s.env.FS.Remove(saved.File); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return saved
 	}
 	return Saved{Server: saved.Server, File: name, Zxid: last.Zxid.String()}

@@ -22,7 +22,7 @@ func LoadUpload(ctx context.Context, fsys disk.FS, name, top string) (*tree.Tree
 	return t, info, BuildError(http.StatusBadRequest, err)
 }
 
-// BuildError turns the failure to build an earlier state into an *Error, or returns nil. A lack of memory gets its own status and a remedy.
+// BuildError gives the failure to build an earlier state a status, or returns nil. A lack of memory gets its own status and a remedy.
 func BuildError(status int, err error) error {
 	if errors.Is(err, headroom.ErrInsufficient) {
 		return problem(http.StatusInsufficientStorage, fmt.Errorf("%w on this server: wait for other restores to finish, restore smaller "+

@@ -10,6 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -26,7 +28,8 @@ func TestUploadsShareTheFreeSpace(t *testing.T) {
 	const size = 4 << 20
 	memory := disktest.New(t, "/d")
 	memory.Capacity = spareBytes + size + size/4
-	s := New(Options{FS: memory, Dir: "/d", Members: members.New(members.Options{})})
+	s := New(&feature.Env{FS: memory, Config: config.Default(), Members: members.New(members.Options{})}, nil, nil, nil)
+	s.dir = "/d"
 	upload := func(body io.Reader, received func()) error {
 		_, err := s.source(t.Context(), &Request{}, &members.Request{Body: body}, func(string) error {
 			received()
@@ -44,7 +47,7 @@ func TestUploadsShareTheFreeSpace(t *testing.T) {
 	})
 	rest := strings.NewReader(half)
 	err := upload(io.MultiReader(strings.NewReader(half), second, rest), func() {})
-	if files != 2 || statusOf(err) != http.StatusInsufficientStorage || rest.Len() == 0 {
+	if files != 2 || feature.StatusOf(err) != http.StatusInsufficientStorage || rest.Len() == 0 {
 		t.Errorf("%v, with %d files and %d bytes unread", err, files, rest.Len())
 	}
 }
@@ -57,7 +60,7 @@ func TestSpaceIsReservedForATreeWithoutASnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	view := &actors.View{Tree: tree.NewShared(present)}
-	s := New(Options{View: func() *actors.View { return view }, Members: members.New(members.Options{})})
+	s := &Service{env: &feature.Env{View: func() *actors.View { return view }}}
 	if got := s.presentBytes(); got < size || got > 2*size {
 		t.Errorf("%d bytes are reserved for the backup of %d", got, size)
 	}

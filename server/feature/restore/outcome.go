@@ -30,11 +30,11 @@ const (
 
 // Restored reports whether the restore with the given zxid is part of the ensemble's history.
 func (s *Service) Restored(ctx context.Context, zxid messages.Zxid) (bool, error) {
-	leader, ok := s.o.Leader()
+	leader, ok := s.env.Leader()
 	if !ok {
 		return false, problem(http.StatusServiceUnavailable, backup.ErrNoLeader)
 	}
-	return members.Ask[bool](ctx, s.o.Members, leader, callRestored, zxid)
+	return members.Ask[bool](ctx, s.env.Members, leader, callRestored, zxid)
 }
 
 // serveRestored handles callRestored. Only a serving leader responds, because its history is committed.
@@ -45,7 +45,7 @@ func (s *Service) serveRestored(ctx context.Context, zxid messages.Zxid) (bool, 
 	if !s.leads() {
 		return false, backup.ErrNoLeader
 	}
-	restored, err := s.o.Store.Replaced(zxid)
+	restored, err := s.env.Store.Replaced(zxid)
 	switch {
 	case err != nil:
 	case restored && s.sessionDelay() > 0:
@@ -63,7 +63,8 @@ func (s *Service) resolve(ctx context.Context, sum *Report, cause error, onRepor
 	if err != nil { // the leader did not get as far as to choose a zxid
 		return nil, cause
 	}
-	began, timeout := s.o.Clock.MonoUs(), outcomeTimeout
+	began := s.env.Runtime.Clock.MonoUs()
+	timeout := outcomeTimeout
 	for {
 		onReport(&Report{Heartbeats: true})
 		for _, a := range askAll[bool](ctx, s, callRestored, zxid) {
@@ -80,7 +81,7 @@ func (s *Service) resolve(ctx context.Context, sum *Report, cause error, onRepor
 				return last, nil
 			}
 		}
-		if s.o.Clock.MonoUs()-began >= timeout.Microseconds() || !s.sleep(ctx) {
+		if s.env.Runtime.Clock.MonoUs()-began >= timeout.Microseconds() || !s.sleep(ctx) {
 			break
 		}
 	}

@@ -140,7 +140,7 @@ func TestChoiceOfUsers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s := &Service{o: Options{InitialUsers: new(users.Table).With(first)}}
+		s := &Service{initialUsers: new(users.Table).With(first)}
 		choice, err := s.chooseUsers(backup, tree.NewShared(live), c.keep, c.foreign)
 		if err != nil {
 			t.Fatal(err)
@@ -191,7 +191,7 @@ func TestRemovedUsersStayRemoved(t *testing.T) {
 	} {
 		backup := treeOf(t)
 		store(t, backup, messages.UsersTablePath, *c.saved)
-		s := &Service{o: Options{InitialUsers: initial}}
+		s := &Service{initialUsers: initial}
 		if _, err := s.chooseUsers(backup, tree.NewShared(c.live), nil, true); err != nil {
 			t.Fatal(err)
 		}

@@ -3,8 +3,9 @@ package restore
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // The phases of a restore, in order. A dry run ends after PhaseCompare.
@@ -69,32 +70,12 @@ type Outcome struct {
 	Already bool `json:"already,omitempty"`
 }
 
-// Error is the reason why a restore failed. Its text states which data the ensemble now has.
-type Error struct {
-	Status int // HTTP status
-	Err    error
-}
-
-// Error implements error.
-func (e *Error) Error() string { return e.Err.Error() }
-
-// Unwrap returns the underlying error.
-func (e *Error) Unwrap() error { return e.Err }
-
+// problem gives an error an HTTP status, unless it has one. The text of such an error states which data the ensemble now has.
 func problem(status int, err error) error {
-	if err == nil || errors.As(err, new(*Error)) {
+	if errors.As(err, new(*feature.Error)) {
 		return err
 	}
-	return &Error{status, err}
-}
-
-// statusOf returns the HTTP status for an error.
-func statusOf(err error) int {
-	var e *Error
-	if errors.As(err, &e) {
-		return e.Status
-	}
-	return http.StatusInternalServerError
+	return feature.Fail(status, err)
 }
 
 // Add merges a later report into r.
@@ -122,7 +103,9 @@ func (r *Report) Add(next *Report) {
 
 // Fail records the error that ended the restore.
 func (r *Report) Fail(err error) {
-	r.Error, r.Status, r.Undecided = err.Error(), statusOf(err), errors.As(err, new(undecidedError))
+	r.Error = err.Error()
+	r.Status = feature.StatusOf(err)
+	r.Undecided = errors.As(err, new(undecidedError))
 }
 
 // optional returns a pointer to a list, or nil if the list is empty.

@@ -7,22 +7,23 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"path"
+	"strconv"
 	"sync"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors"
-	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/users"
-	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/persistence/backup/encryption"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/feature/clients"
+	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -38,37 +39,15 @@ const (
 // earlierRestoreCalls are the names under which members of 0.7 make callRestore.
 var earlierRestoreCalls = []string{"restore", "supersede", "restore.keep-users"}
 
-// Options connect a Service to its server.
-type Options struct {
-	Members *members.Calls
-	Root    *actor.RootContext
-	Role    *actor.PID // receives actors.ReplaceState
-	View    func() *actors.View
-	Leader  func() (id messages.ServerID, ok bool)
-	Epoch   func() uint32 // returns the leader's epoch; 0 on a standalone server
-	Store   *persistence.Store
-	FS      disk.FS
-	Dir     string // where the state before a restore is saved
-	Archive string // directory of backups and archived logs; if "", only Store is used
-	Clock   engine.Clock
-	Release string
-	Backups *backup.Service
-	Keeper  *stage.Keeper
-	// Connect opens a session on this server, retrying until the context is done. If it is nil, a restore does not wait for new sessions.
-	Connect func(context.Context) (*client.Client, error)
-	Stalled func() bool     // reports whether this server's disk has stalled; may be nil
-	Clients func() []string // returns the members' client addresses; may be nil
-
-	FollowerCommit bool // the leader's tree may lack answered writes
-	// Keys decrypts the files in Archive. It may be nil.
-	Keys *encryption.Keys
-	// InitialUsers are the users in users.initialFile. It may be nil.
-	InitialUsers *users.Table
-}
-
 // Service restores backups. It is safe for concurrent use.
 type Service struct {
-	o       Options
+	env          *feature.Env
+	backups      *backup.Service
+	clients      *clients.Service
+	initialUsers *users.Table // those in users.initialFile; may be nil
+	dir          string       // where the state before a restore is saved
+	putBacks     feature.Slots
+
 	current atomic.Pointer[progress] // nil unless this server is performing a restore
 	started atomic.Int64
 	turn    chan struct{} // holds a token while a restore or a dry run has a tree in memory
@@ -85,15 +64,72 @@ func (s *Service) Started() int64 { return s.started.Load() }
 func (s *Service) Busy() bool { return s.current.Load() != nil || len(s.turn) > 0 }
 
 // New creates a server's Service and registers its handlers for calls from other members.
-func New(o Options) *Service {
-	s := &Service{o: o, turn: make(chan struct{}, 1)}
-	o.Members.Handle(callRestore, s.serveRestore)
-	for _, name := range earlierRestoreCalls {
-		o.Members.Handle(name, s.serveRestore)
+func New(env *feature.Env, backups *backup.Service, authors *clients.Service, initialUsers *users.Table) *Service {
+	s := &Service{
+		env: env, backups: backups, clients: authors, initialUsers: initialUsers, dir: path.Join(env.Config.Data.Dir, "troupe", "backups"),
+		putBacks: feature.NewSlots("undeletes and subtree restores", 2), turn: make(chan struct{}, 1),
 	}
-	members.HandleJSON(o.Members, callRestored, s.serveRestored)
-	o.Members.Handle(callCapacity, s.serveCapacity)
+	env.Members.Handle(callRestore, s.serveRestore)
+	for _, name := range earlierRestoreCalls {
+		env.Members.Handle(name, s.serveRestore)
+	}
+	members.HandleJSON(env.Members, callRestored, s.serveRestored)
+	env.Members.Handle(callCapacity, s.serveCapacity)
+	members.HandleJSON(env.Members, historyCall, env.Audit.Sessions)
 	return s
+}
+
+// Start adds the routes. History counts as a snapshot, because it reveals the same values.
+func (s *Service) Start() feature.Parts {
+	env := s.env
+	reads := func(r feature.Route) feature.Route {
+		return r.EnabledBy("admin.snapshot.enabled", env.Config.Admin.SnapshotEnabled)
+	}
+	replaces := func(r feature.Route) feature.Route {
+		return r.EnabledBy("admin.restore.enabled", env.Config.Admin.RestoreEnabled)
+	}
+	return feature.Parts{Routes: []feature.Route{
+		env.Handle(getState, feature.Rule{Need: access.Viewer}, s.state),
+		reads(env.Handle(GetHistory, feature.DataRule, s.history)),
+		reads(env.HandleRaw(getValue, feature.DataRule, s.value)),
+		replaces(env.HandleRaw(ReplaceAll, feature.DataRule, s.replaceAll)),
+		replaces(env.HandleStream(ReplaceSubtree, feature.DataRule, s.replaceSubtree)),
+		replaces(env.HandleStream(PutBack, feature.DataRule, s.undelete)),
+	}}
+}
+
+// role returns the actor that receives actors.ReplaceState.
+func (s *Service) role() *actor.PID {
+	if s.env.Board == nil {
+		return s.env.Runtime.System.NewLocalPID(actors.StandaloneName())
+	}
+	return s.env.Runtime.System.NewLocalPID(cluster.PeerName())
+}
+
+// epoch returns the leader's epoch, or 0 on a standalone server.
+func (s *Service) epoch() uint32 {
+	if s.env.Board == nil {
+		return 0
+	}
+	return s.env.Board.Status().Epoch
+}
+
+// clientAddresses returns the addresses at which other machines reach the members' client ports.
+func (s *Service) clientAddresses() (all []string) {
+	status, _ := s.env.Ensemble()
+	for _, m := range status.Members.Members {
+		host, port := m.ClientAddress, m.ClientPort
+		if port == 0 {
+			host, port = m.SecureAddress, m.SecurePort
+		}
+		if host == "" || net.ParseIP(host).IsUnspecified() {
+			host = m.Addresses[0].Host
+		}
+		if port != 0 {
+			all = append(all, net.JoinHostPort(host, strconv.Itoa(port)))
+		}
+	}
+	return all
 }
 
 // Request holds the parameters of a restore.
@@ -110,13 +146,13 @@ type Request struct {
 }
 
 // Restore forwards a backup to the leader and calls onReport with each of the leader's reports, in order. It returns the last report.
-// An *Error means that the outcome is known; after any other error it is unknown.
+// A *feature.Error means that the outcome is known; after any other error it is unknown.
 func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onReport func(*Report)) (*Report, error) {
-	leader, ok := s.o.Leader()
+	leader, ok := s.env.Leader()
 	if !ok {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
-	answer, err := s.o.Members.Call(ctx, leader, callRestore, r, file)
+	answer, err := s.env.Members.Call(ctx, leader, callRestore, r, file)
 	if err != nil {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", err))
 	}
@@ -135,7 +171,7 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onRepo
 		case report.Undecided:
 			return s.resolve(ctx, sum, errors.New(report.Error), onReport)
 		case report.Error != "":
-			return last, &Error{report.Status, errors.New(report.Error)}
+			return last, feature.Fail(report.Status, errors.New(report.Error))
 		}
 		last = report
 		sum.Add(report)

@@ -44,8 +44,8 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, be
 		return nil, err
 	}
 	s.tidy.Do(s.removeUploads)
-	received := path.Join(s.o.Dir, fmt.Sprintf("%s-%d%s", uploadPrefix, s.uploads.Add(1), disk.TempSuffix))
-	defer func() { _ = disk.RemoveIfExists(s.o.FS, received) }()
+	received := path.Join(s.dir, fmt.Sprintf("%s-%d%s", uploadPrefix, s.uploads.Add(1), disk.TempSuffix))
+	defer func() { _ = disk.RemoveIfExists(s.env.FS, received) }()
 	sum, err := s.receive(received, r.Body)
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, be
 	if err := begin(PhaseVerify); err != nil {
 		return nil, err
 	}
-	restored, info, err := LoadUpload(ctx, s.o.FS, received, "")
+	restored, info, err := LoadUpload(ctx, s.env.FS, received, "")
 	if err != nil {
 		return nil, err
 	}
@@ -69,10 +69,10 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, be
 const uploadPrefix = "received"
 
 func (s *Service) removeUploads() {
-	names, _ := s.o.FS.ReadDir(s.o.Dir) // the upload then reports the error
+	names, _ := s.env.FS.ReadDir(s.dir) // the upload then reports the error
 	for _, name := range names {
 		if strings.HasPrefix(name, uploadPrefix) && strings.HasSuffix(name, disk.TempSuffix) {
-			disk.Discard(s.o.FS, nil, path.Join(s.o.Dir, name))
+			disk.Discard(s.env.FS, nil, path.Join(s.dir, name))
 		}
 	}
 }
@@ -83,12 +83,12 @@ func AboutSent(err error, file string) error {
 }
 
 func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) {
-	if s.o.FollowerCommit && (q.AtMs != 0 || q.AtZxid > s.o.View().LastZxid()) {
-		if err := s.o.Backups.CatchUp(ctx); err != nil {
+	if s.env.Config.Ensemble.FollowerCommit && (q.AtMs != 0 || q.AtZxid > s.env.View().LastZxid()) {
+		if err := s.backups.CatchUp(ctx); err != nil {
 			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("read the latest state for the restore: %w", err))
 		}
 	}
-	view := s.o.View()
+	view := s.env.View()
 	if view == nil {
 		return nil, problem(http.StatusServiceUnavailable, backup.ErrNoLeader)
 	}
@@ -96,18 +96,18 @@ func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) 
 	if q.AtMs != 0 {
 		when.Time = time.UnixMilli(q.AtMs)
 	}
-	place := archive.Place{FS: s.o.FS, Backups: s.o.Archive, Store: s.o.Store, Upto: view.LastZxid(), Tree: view.Tree, Keys: s.o.Keys}
+	place := s.backups.Place(view)
 	state, err := archive.TreeAt(ctx, place, when, nil)
 	if err != nil {
 		return nil, BuildError(http.StatusNotFound, err)
 	}
-	return &source{tree: state.Tree, info: file.Of(state.Tree.Summary(), when.Time, s.o.Release, "")}, nil
+	return &source{tree: state.Tree, info: file.Of(state.Tree.Summary(), when.Time, s.env.Build.Version, "")}, nil
 }
 
 // receive writes a backup to a file and returns its hash. It checks the free space for each chunk, because a caller need not announce the
 // size, and other uploads may use the same space.
 func (s *Service) receive(name string, body io.Reader) (sum uint64, err error) {
-	f, err := disk.CreateFresh(s.o.FS, name)
+	f, err := disk.CreateFresh(s.env.FS, name)
 	if err != nil {
 		return 0, err
 	}
@@ -127,7 +127,8 @@ func (s *Service) receive(name string, body io.Reader) (sum uint64, err error) {
 func (s *Service) justDone(sum uint64, asked messages.ServerID) *Outcome {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.last.requested == nil || s.last.sum != sum || s.last.requested[asked] || s.o.Clock.MonoUs()-s.last.at > dedupWindow.Microseconds() {
+	if s.last.requested == nil || s.last.sum != sum || s.last.requested[asked] ||
+		s.env.Runtime.Clock.MonoUs()-s.last.at > dedupWindow.Microseconds() {
 		return nil
 	}
 	s.last.requested[asked] = true

@@ -39,10 +39,10 @@ func (c *userChoice) outdated(live *tree.Shared) (changed bool) {
 // chooseUsers gives a backup's tree the users and protections that the restored ensemble will have. keep is Request.KeepUsers, and foreign
 // means that the backup is not known to come from this ensemble.
 func (s *Service) chooseUsers(restored *tree.Tree, live *tree.Shared, keep *bool, foreign bool) (*userChoice, error) {
-	current := s.o.InitialUsers // they are in effect until they are stored
+	current := s.initialUsers // they are in effect until they are stored
 	rebuild := false
 	live.Read(func(t *tree.Tree) {
-		rebuild = foreign && hasOnlyFirstUsers(t, s.o.InitialUsers)
+		rebuild = foreign && hasOnlyFirstUsers(t, s.initialUsers)
 		if text := policy.StoredUsers(t); text != nil {
 			current, _ = users.Parse(text) // an invalid table has no users
 		}
@@ -108,11 +108,11 @@ func missingUsers(from, in *users.Table) (names []string) {
 // IsNew reports whether this ensemble has no data to lose, and no users but its unchanged first admin. ok is false if this server is not
 // serving.
 func (s *Service) IsNew() (isNew, ok bool) {
-	view := s.o.View()
+	view := s.env.View()
 	if view == nil {
 		return false, false
 	}
-	view.Tree.Read(func(t *tree.Tree) { isNew = hasOnlyFirstUsers(t, s.o.InitialUsers) && !hasClientData(t) })
+	view.Tree.Read(func(t *tree.Tree) { isNew = hasOnlyFirstUsers(t, s.initialUsers) && !hasClientData(t) })
 	return isNew, true
 }
 

@@ -93,7 +93,7 @@ func (p *progress) mayTakeEffect(zxid messages.Zxid) bool {
 // sleep waits for reportInterval, and returns false if ctx is done first.
 func (s *Service) sleep(ctx context.Context) bool {
 	over := make(chan struct{})
-	defer s.o.Clock.After(reportInterval, func() { close(over) }).Stop()
+	defer s.env.Runtime.Clock.After(reportInterval, func() { close(over) }).Stop()
 	select {
 	case <-over:
 		return true
@@ -106,14 +106,15 @@ func (s *Service) sleep(ctx context.Context) bool {
 func (s *Service) watch(ctx context.Context, p *progress) {
 	var replaced, leaderless time.Duration
 	for s.sleep(ctx) {
-		_, hasLeader := s.o.Leader()
-		stalled := s.o.Stalled != nil && s.o.Stalled()
+		_, hasLeader := s.env.Leader()
+		stalled := s.env.Runtime.DiskStall().Stalled
 		if p.at(replacing) {
 			if replaced += reportInterval; !hasLeader || stalled {
 				leaderless += reportInterval
 			}
 		}
-		self, last := s.o.Members.Self(), &Report{}
+		self := s.env.Members.Self()
+		last := &Report{}
 		switch {
 		case stalled && p.advance(preparing, decided):
 			last.Fail(problem(http.StatusServiceUnavailable, errors.New("nothing was restored: the leader's disk has stalled; see troupe status")))

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
@@ -96,7 +95,7 @@ func (c *Collector) actors(ctx context.Context, maxAge time.Duration) (*Actors, 
 	}
 	a := w.describe()
 	a.eachFailure(func(f *ActorFailure) {
-		f.Message = words.SecretsOfCodecs(c.env.Stages).HideValues(f.Message)
+		f.Message = access.SecretsOfCodecs(c.env.Stages).HideValues(f.Message)
 		for i := range c.env.Stages {
 			f.Message = withoutSecretSettings(f.Message, &c.env.Stages[i])
 		}

@@ -32,11 +32,11 @@ var blockerTexts = map[string]string{
 
 // keeper returns this server's Keeper state, or nil if it does not have the setting.
 func (c *Collector) keeper() *Keeper {
-	if !c.env.Keeper.Enabled() {
+	if !c.from.Keeper.Enabled() {
 		return nil
 	}
 	s, _ := c.env.Ensemble()
-	return &Keeper{Ready: c.env.Keeper.Ready(), Blockers: keeperBlockers(s.KeeperBlockers)}
+	return &Keeper{Ready: c.from.Keeper.Ready(), Blockers: keeperBlockers(s.KeeperBlockers)}
 }
 
 func keeperBlockers(members []cluster.KeeperBlocker) []KeeperBlocker {

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/probes"
 )
 
@@ -72,7 +72,7 @@ func (a *assessment) current(id messages.ServerID) bool {
 func (a *assessment) voters() probes.Voters {
 	v := probes.Voters{
 		Rule: a.rule, Leader: a.Leader, InSync: func(id messages.ServerID) bool { return a.current(id) && !a.full(id) },
-		Conditions: map[messages.ServerID]words.Condition{},
+		Conditions: map[messages.ServerID]feature.Condition{},
 	}
 	for id, answer := range a.answers {
 		if answer.Facts != nil {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -37,7 +36,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 	zip := gzip.NewWriter(to)
 	b := &bundle{tar: tar.NewWriter(zip), now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
 	b.visible = access.NewFilter(c.env.View(), c.env.Auth, access.CallerOf(ctx))
-	b.secrets = words.SecretsOfAll(c.env.Stages)
+	b.secrets = access.SecretsOfAll(c.env.Stages)
 	ctx, cancel := context.WithTimeout(ctx, bundleTimeout)
 	defer cancel()
 	fmt.Fprintf(&b.contents, "Created at %s by %s (%s).\n"+
@@ -101,7 +100,7 @@ type bundle struct {
 	tar      *tar.Writer
 	now      time.Time
 	visible  *access.Filter
-	secrets  words.SecretFilter
+	secrets  access.SecretFilter
 	contents bytes.Buffer
 	err      error // errors so far
 }

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
@@ -51,7 +50,7 @@ func namespaceOf(line string) string {
 
 // withoutStageSettings removes the text settings of custom stages from a file. Each member does this, because only it knows its values.
 // The server that assembles the bundle does the same for the files that it adds.
-func withoutStageSettings(f words.SecretFilter, name string, text []byte) []byte {
+func withoutStageSettings(f access.SecretFilter, name string, text []byte) []byte {
 	switch path.Base(name) {
 	case "zoo.cfg", "log.txt":
 		return []byte(f.HideValues(f.Hide(string(text))))

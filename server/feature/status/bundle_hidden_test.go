@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 func TestBundlesOmitTheTextSettingsOfCustomStages(t *testing.T) {
@@ -22,7 +22,7 @@ func TestBundlesOmitTheTextSettingsOfCustomStages(t *testing.T) {
 		{"log.txt", `cannot use s3<"cret or "s3<\"cret"`, `cannot use *** or "***"`},
 		{"status.json", `{"a": "s3\u003c\"cret", "b": ["stage.seal.key = \"x\""]}`, `{"a": "***", "b": ["stage.seal.key = ***"]}`},
 	} {
-		if got := withoutStageSettings(words.SecretsOfAll([]custom.Active{active}), "server-1/"+c[0], []byte(c[1])); string(got) != c[2] {
+		if got := withoutStageSettings(access.SecretsOfAll([]custom.Active{active}), "server-1/"+c[0], []byte(c[1])); string(got) != c[2] {
 			t.Errorf("got %q, want %q", got, c[2])
 		}
 	}

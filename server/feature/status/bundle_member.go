@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // profileTime is the duration of the CPU profile in a bundle.
@@ -26,7 +26,7 @@ func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 	var failed error
 	add := func(name, about string, text []byte) {
 		if failed == nil {
-			failed = writeFile(t, name, about, now, withoutStageSettings(words.SecretsOfAll(c.env.Stages), name, text))
+			failed = writeFile(t, name, about, now, withoutStageSettings(access.SecretsOfAll(c.env.Stages), name, text))
 		}
 	}
 	facts := c.Facts(ctx)
@@ -37,12 +37,10 @@ func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 		add("zoo.cfg", "the configuration file as read at startup", []byte(c.env.Config.Text))
 	}
 	add("membership.txt", "the membership known to this server", []byte(facts.Membership+"\n"))
-	if c.env.RecentLog != nil {
-		add("log.txt", "the most recent log lines", withoutSecrets(c.env.RecentLog()))
+	if c.from.RecentLog != nil {
+		add("log.txt", "the most recent log lines", withoutSecrets(c.from.RecentLog()))
 	}
-	if c.metrics != nil {
-		add("metrics.txt", "all metrics, in Prometheus format", c.metrics())
-	}
+	add("metrics.txt", "all metrics, in Prometheus format", c.from.Metrics())
 	var text bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&text, 2); err == nil {
 		add("goroutines.txt", "the stacks of all goroutines", text.Bytes())

@@ -9,13 +9,16 @@ import (
 	"runtime/metrics"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/feature/backup"
+	"github.com/troupekeeper/troupe/server/feature/memory"
+	"github.com/troupekeeper/troupe/server/feature/recovery"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -33,11 +36,30 @@ const (
 // callFacts is the name of the call that returns a member's Facts.
 const callFacts = "status"
 
+// Sources are the parts of a server that the status describes, besides its feature.Env.
+type Sources struct {
+	Memory   *memory.Monitor
+	Recovery *recovery.Service
+	Backups  *backup.Service
+	Findings func() []feature.Finding // of all features
+	Metrics  func() []byte            // returns all metrics in Prometheus format
+	// SlowWrites runs the admin command slow_writes.
+	SlowWrites func(access.Caller) ([]byte, error)
+
+	Certificates   *tlsconfig.Uses
+	Keeper         *stage.Keeper
+	Uptime         func() time.Duration
+	AdminAddress   func() string // returns "" if there is no such port
+	SecureAddress  func() string // likewise
+	RecentLog      func() []byte // returns the latest lines of the log; nil if they are not kept
+	RecentWarnings func() []byte // returns log lines in JSON that include the latest warnings; nil if none are kept
+}
+
 // Collector gathers the Facts of one server and of its ensemble. It is safe for concurrent use.
 type Collector struct {
-	env     *words.Environment
-	metrics func() []byte // returns all metrics in Prometheus format; may be nil
-	admin   atomic.Value  // the admin port's address, as a string
+	env     *feature.Env
+	from    Sources
+	bundles feature.Slots
 	task    *feature.Task
 	rounds  int       // rounds so far; only the periodic task uses rounds and stored
 	stored  shortfall // the value on disk
@@ -63,43 +85,47 @@ type Collector struct {
 	voters    int // at the last count
 }
 
-// Start monitors a server until Close, and handles status calls from other members. metrics returns all metrics in Prometheus format
-// and may be nil.
-func Start(env *words.Environment, metrics func() []byte) *Collector {
-	c := &Collector{env: env, metrics: metrics, course: newCourse(), shared: env.Config.SharedSettings()}
+// New creates a server's Collector and registers its handlers for calls from other members.
+func New(env *feature.Env, from Sources) *Collector {
+	c := &Collector{env: env, from: from, bundles: feature.NewSlots("support bundles", 1), course: newCourse()}
+	c.shared = env.Config.SharedSettings()
 	c.recorder.log.run, c.recorder.totals = rand.Uint64(), c.readTotals()
-	c.record(record{Event: &event{Kind: eventStart, Subject: c.self(), Text: serverName(c.self()) + " started, release " + env.Build.Version}})
+	self := env.Members.Self()
+	c.record(record{Event: &event{Kind: eventStart, Subject: self, Text: serverName(self) + " started, release " + env.Build.Version}})
 	c.loadShortfall()
 	c.shortfall.configure(c.env.Config.Join.BootstrapExpect)
 	c.warnOpen()
-	c.admin.Store("")
 	c.load = newLoad(env.Runtime.Metrics, env.Runtime.Clock.MonoUs())
 	data := env.Config.Data
-	c.disks = []disk{{Disk: Disk{Holds: "data", Path: absolute(data.LogDir)}, free: env.DiskFree}}
-	if env.SnapshotFree != nil {
-		c.disks[0].Holds = "log"
-		c.disks = append(c.disks, disk{Disk: Disk{Holds: "snapshots", Path: absolute(data.Dir)}, free: env.SnapshotFree})
+	if data.Dir == data.LogDir {
+		c.disks = []disk{c.newDisk("data", data.LogDir)}
+	} else {
+		c.disks = []disk{c.newDisk("log", data.LogDir), c.newDisk("snapshots", data.Dir)}
 	}
-	if env.Members != nil {
-		env.Members.Handle(callFacts, c.serveFacts)
-		env.Members.Handle(callBundle, func(ctx context.Context, _ *members.Request, answer io.Writer) error {
-			return c.writePart(ctx, answer)
-		})
-		env.Members.Handle(callStages, c.serveStages)
-		env.Members.Handle(callSecurity, c.serveSecurity)
-		members.HandleJSON(env.Members, callRecords, c.serveRecords)
-		env.Members.Handle(callStopping, c.serveStopping)
-		env.Members.Handle(callWarnings, c.serveWarnings)
-		env.Members.Handle(callSlowWrites, c.serveSlowWrites)
-		members.HandleJSON(env.Members, callActors, func(ctx context.Context, _ struct{}) (*Actors, error) { return c.actors(ctx, anyAge) })
-		c.registerCourseCall()
-	}
+	env.Members.Handle(callFacts, c.serveFacts)
+	env.Members.Handle(callBundle, func(ctx context.Context, _ *members.Request, answer io.Writer) error {
+		return c.writePart(ctx, answer)
+	})
+	env.Members.Handle(callStages, c.serveStages)
+	env.Members.Handle(callSecurity, c.serveSecurity)
+	members.HandleJSON(env.Members, callRecords, c.serveRecords)
+	env.Members.Handle(callStopping, c.serveStopping)
+	env.Members.Handle(callWarnings, c.serveWarnings)
+	env.Members.Handle(callSlowWrites, c.serveSlowWrites)
+	members.HandleJSON(env.Members, callActors, func(ctx context.Context, _ struct{}) (*Actors, error) { return c.actors(ctx, anyAge) })
+	c.registerCourseCall()
+	return c
+}
+
+// Start adds the routes and starts the monitoring.
+func (c *Collector) Start() feature.Parts {
+	env := c.env
 	c.task = feature.StartTask(env.Runtime, feature.TaskOptions{
 		Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round,
 	})
 	watch := &pipelineWatch{rt: env.Runtime}
 	c.watchTask = feature.StartTask(env.Runtime, feature.TaskOptions{Name: "pipeline-watch", Interval: sampleInterval, Run: watch.round})
-	if env.Members != nil && env.Board != nil {
+	if env.Board != nil {
 		c.monitorTask = feature.StartTask(env.Runtime, feature.TaskOptions{
 			Name: "stages-monitor", Interval: sampleInterval, Run: c.monitorStages,
 		})
@@ -107,7 +133,11 @@ func Start(env *words.Environment, metrics func() []byte) *Collector {
 			Name: "chart-copier", Interval: sampleInterval, Run: c.copyRecords,
 		})
 	}
-	return c
+	return feature.Parts{Stop: c.stop, Routes: []feature.Route{
+		env.Handle(getStatus, feature.Rule{Need: access.Viewer, Summary: true}, c.statusRoute),
+		env.Handle(GetActors, feature.Rule{Need: access.Viewer}, c.actorsRoute),
+		env.HandleRaw(getBundle, feature.Rule{Need: access.Operator, SameOrigin: true}, c.bundleRoute),
+	}}
 }
 
 // absolute returns the absolute form of a path, or the path itself if that fails.
@@ -118,11 +148,7 @@ func absolute(path string) string {
 	return path
 }
 
-// SetAdmin records the address of the server's admin port.
-func (c *Collector) SetAdmin(address string) { c.admin.Store(address) }
-
-// Close stops the monitoring.
-func (c *Collector) Close() {
+func (c *Collector) stop() {
 	c.task.Stop()
 	c.watchTask.Stop()
 	c.recorder.copyTask.Stop()
@@ -194,24 +220,29 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 		f.Outage.Reason = access.WithoutCause(f.Outage.Reason)
 	}
 	f.Host, _ = os.Hostname()
-	f.ClientAddress, f.AdminAddress = env.ClientAddress(), c.admin.Load().(string)
-	if env.SecureAddress != nil {
-		f.SecureClientAddress = env.SecureAddress()
-	}
+	f.ClientAddress = env.ClientAddress()
+	f.AdminAddress = c.from.AdminAddress()
+	f.SecureClientAddress = c.from.SecureAddress()
 	f.Release, f.Commit, f.Version, f.Build = env.Build.Version, env.Build.Commit, env.Build.Text, env.Build.Module
-	f.UptimeSeconds, f.MemoryBytes = int64(env.Uptime().Seconds()), memoryBytes()
+	f.UptimeSeconds = int64(c.from.Uptime().Seconds())
+	f.MemoryBytes = memoryBytes()
 	f.LongestPauseMs = env.Runtime.Metrics.LongestPauseMs.Load()
-	f.FilesOpen, f.FilesAllowed = words.OpenFiles()
+	f.FilesOpen, f.FilesAllowed = feature.OpenFiles()
 	tree := env.Tree()
 	f.Znodes, f.DataBytes, f.Ephemerals, f.Sessions = tree.Nodes, tree.Bytes, tree.Ephemerals, tree.Sessions
-	f.TreeMemory = &TreeMemory{UsedBytes: tree.Memory, LimitBytes: tree.Limit.Bytes, LimitMember: tree.Limit.Member}
+	limit := c.from.Memory.Lowest()
+	if f.Znodes == 0 { // the server has no tree
+		limit = memory.Limit{}
+	}
+	f.TreeMemory = &TreeMemory{UsedBytes: tree.Memory, LimitBytes: limit.Bytes, LimitMember: limit.Member}
 	f.Connections, f.OutstandingRequests = int64(env.Runtime.Conns.Len()), max(env.Runtime.Outstanding(), 0)
 	f.PurgeOff = env.Config.Purge.Interval <= 0
 	f.Stages, _ = c.stages()
 	f.Keeper, f.Backup, f.Security = c.keeper(), c.backup(), security
-	f.BackupKeys = c.env.BackupKeys.IDs()
+	f.BackupKeys = c.from.Backups.Keys.IDs()
 	if _, member := env.Ensemble(); member {
 		f.ID, f.ExpectedVoters = env.Members.Self(), c.ExpectedVoters()
+		f.SecondLeaders = append(f.SecondLeaders, c.from.Recovery.SecondLeaders()...)
 	} else {
 		f.StateSeconds = f.UptimeSeconds
 	}
@@ -221,15 +252,12 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 
 // backup returns the state of the scheduled backups.
 func (c *Collector) backup() (b Backup) {
-	env := c.env
-	if env.LastBackup == nil {
+	schedule := c.from.Backups.Schedule
+	if schedule == nil {
 		return b
 	}
-	b.Configured, b.EverySeconds = true, int64(backupInterval(env.Config.Backup)/time.Second)
-	if env.BackupFailures != nil {
-		b.Failures = env.BackupFailures()
-	}
-	if at, ok := env.LastBackup(); ok {
+	b = Backup{Configured: true, EverySeconds: int64(backupInterval(c.env.Config.Backup) / time.Second), Failures: schedule.Failures()}
+	if at, ok := schedule.Last(); ok {
 		b.LastGood = new(at.UTC())
 	}
 	return b

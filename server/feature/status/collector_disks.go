@@ -11,8 +11,10 @@ import (
 // disk is a directory whose free space is monitored.
 type disk struct {
 	Disk
-	free  func() (int64, error)
-	trend trend
+	free func() (int64, error)
+	// reclaimable returns the space that backup.dir would give back to the disk. The forecast counts it as free.
+	reclaimable func() (bytes int64, known bool)
+	trend       trend
 
 	lastFree, lastArchive int64 // of the previous sample
 }
@@ -26,19 +28,22 @@ type fileFacts struct {
 func (c *Collector) sampleDisks() {
 	minute := c.env.Runtime.Clock.MonoUs() / time.Minute.Microseconds()
 	for i := range c.disks {
-		archive, known := c.reclaimable(&c.disks[i])
+		archive, known := c.disks[i].reclaimable()
 		if free, err := c.disks[i].free(); err == nil && known {
 			c.addToTrend(&c.disks[i], minute, free, archive)
 		}
 	}
 }
 
-// reclaimable returns the space that backup.dir would give back to a disk. The forecast counts it as free.
-func (c *Collector) reclaimable(d *disk) (bytes int64, known bool) {
-	if c.env.Reclaimable == nil {
+func (c *Collector) newDisk(holds, dir string) disk {
+	d := disk{Holds: holds, Path: absolute(dir), free: func() (int64, error) { return c.env.FS.Free(dir) }}
+	d.reclaimable = func() (int64, bool) {
+		if schedule := c.from.Backups.Schedule; schedule != nil {
+			return schedule.Reclaimable(holds == "snapshots")
+		}
 		return 0, true
 	}
-	return c.env.Reclaimable(d.Holds == "snapshots")
+	return d
 }
 
 // addToTrend records a sample. If most of the archive has disappeared and the free space has hardly changed, an operator has moved it.
@@ -55,7 +60,7 @@ func (c *Collector) addToTrend(d *disk, minute, free, archive int64) {
 
 // readFiles measures the disks and checks the certificate files. It blocks while a disk hangs, so it holds no lock during I/O.
 func (c *Collector) readFiles() (f fileFacts) {
-	snapshots, logs := c.env.Sizes()
+	snapshots, logs := c.env.Store.Sizes()
 	used := map[string]int64{"data": snapshots + logs, "log": logs, "snapshots": snapshots}
 	for i := range c.disks {
 		d := &c.disks[i]
@@ -67,7 +72,7 @@ func (c *Collector) readFiles() (f fileFacts) {
 			f.disks = append(f.disks, one)
 		}
 	}
-	for _, e := range c.env.Certificates.Expires() {
+	for _, e := range c.from.Certificates.Expires() {
 		f.certificates = append(f.certificates, Certificate{
 			UsedFor: e.Use, Kind: kindOf(e.What), File: e.File, Ends: e.Ends.UTC(), LifetimeSeconds: int64(e.Lifetime / time.Second),
 		})
@@ -84,7 +89,7 @@ func (c *Collector) describe(d *disk, used, free int64) Disk {
 	if growth, known := d.trend.growth(); known {
 		one.GrowthBytesPerHour = &growth
 		if growth > 0 {
-			archive, _ := c.reclaimable(d)
+			archive, _ := d.reclaimable()
 			one.FullInHours = new(float64(free+archive) / float64(growth))
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/recovery"
 )
@@ -55,7 +54,7 @@ type Facts struct {
 	Membership   string            `json:"membership"` // in the format of /zookeeper/config; empty if standalone
 	Learners     []Learner         `json:"learners"`   // on a leader, its current and former learners
 
-	words.Condition
+	feature.Condition
 	// CommitWaitSeconds is, on a leader, the age of the oldest proposal that is not committed.
 	CommitWaitSeconds int64            `json:"commit_wait_seconds"`
 	Abstains          bool             `json:"abstains"`             // it is looking for a leader, but does not vote

@@ -6,13 +6,13 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/recovery"
 )
 
 // CoreFacts returns the facts that decide whether an ensemble accepts writes and which failures it survives. It reads only values that the
 // server has published, so it never blocks, and the simulation can call it. A Collector adds the values that it measures over time.
-func CoreFacts(env *words.Environment) *Facts {
+func CoreFacts(env *feature.Env) *Facts {
 	f := &Facts{
 		State: State(env.State()), Serving: env.View() != nil, Responsive: true, LogFull: env.Runtime.Metrics.DiskFull.Load(),
 		Condition: env.Condition(), EnsembleID: idText(env.EnsembleID()),
@@ -33,7 +33,7 @@ func CoreFacts(env *words.Environment) *Facts {
 	f.Recoverable = f.Abstains && s.Candidacy.Last != 0 && (s.Candidacy.Doubt == nil || s.Candidacy.Doubt.Reason.HistoryLoads())
 	if s.Candidacy != nil {
 		f.history = &recovery.State{ID: s.ID, State: recovery.Looking, Members: f.Membership, Ensemble: s.Ensemble, Mark: s.Recovery}
-		f.history.SetCandidacy(s.Candidacy, !f.Abstains || (env.Store != nil && env.Store.MayVote()))
+		f.history.SetCandidacy(s.Candidacy, !f.Abstains || env.Store.MayVote())
 	}
 	f.LeaseLapsed = s.LeaseLapsed
 	f.LeaderPrefer = env.Config.Ensemble.LeaderPrefer
@@ -54,7 +54,6 @@ func CoreFacts(env *words.Environment) *Facts {
 	if !env.Config.Ensemble.ListenOnAllIPs {
 		f.Loopback = env.Board.LoopbackProblem()
 	}
-	f.SecondLeaders = append(f.SecondLeaders, env.Recovery.SecondLeaders()...)
 	if end := s.LastEnd; end != nil && (!f.Serving || f.State == ReadOnly) && !s.LeaseLapsed {
 		f.Outage = &Outage{
 			Seconds: (now - end.FirstUs) / 1e6, Failures: end.Failures, Leader: end.Leader, Reason: end.Reason, Cause: outageCauses[end.Cause],
@@ -80,7 +79,7 @@ func awaitsFirstLeader(s cluster.Status) bool {
 }
 
 // silenceLimit returns the time after which a learner has missed a heartbeat. The leader sends one every half tick.
-func silenceLimit(env *words.Environment) time.Duration {
+func silenceLimit(env *feature.Env) time.Duration {
 	return env.Config.Session.Tick/2 + time.Second
 }
 

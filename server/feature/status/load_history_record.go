@@ -37,13 +37,6 @@ type recorder struct {
 	log courseLog
 }
 
-func (c *Collector) self() messages.ServerID {
-	if c.env.Members == nil {
-		return 0
-	}
-	return c.env.Members.Self()
-}
-
 // withLog calls f with exclusive access to the log.
 func (c *Collector) withLog(f func(l *courseLog, nowUs int64)) {
 	c.recorder.mu.Lock()
@@ -52,7 +45,7 @@ func (c *Collector) withLog(f func(l *courseLog, nowUs int64)) {
 }
 
 func (c *Collector) record(r record) {
-	r.Member = c.self()
+	r.Member = c.env.Members.Self()
 	c.withLog(func(l *courseLog, nowUs int64) {
 		r.Us = nowUs
 		l.add(nowUs, r)
@@ -66,17 +59,10 @@ func (c *Collector) recordChanges() {
 		events = c.recorder.detector.ensemble(s)
 		c.measureLag(s)
 	}
-	var created, failures int64
-	if c.env.Backups != nil {
-		created = c.env.Backups.Created()
-	}
-	if c.env.BackupFailures != nil {
-		failures = c.env.BackupFailures()
-	}
 	pauseMs := c.env.Runtime.Metrics.LongestPauseMs.Load()
 	stall := c.env.Runtime.DiskStall()
-	events = append(events, c.recorder.detector.health(c.self(), pauseMs, stall.Stalled || stall.BackgroundStalled)...)
-	for _, e := range append(events, c.recorder.detector.backup(c.self(), created, failures)...) {
+	events = append(events, c.recorder.detector.health(c.env.Members.Self(), pauseMs, stall.Stalled || stall.BackgroundStalled)...)
+	for _, e := range append(events, c.recorder.detector.backup(c.env.Members.Self(), c.from.Backups.Created(), c.backup().Failures)...) {
 		c.record(record{Event: &e})
 	}
 }
@@ -184,7 +170,7 @@ func (c *Collector) copyRecords(ctx context.Context) {
 	defer cancel()
 	var all sync.WaitGroup
 	for _, id := range ids {
-		if id == c.self() {
+		if id == c.env.Members.Self() {
 			continue
 		}
 		all.Go(func() { c.copyFrom(ctx, id) })

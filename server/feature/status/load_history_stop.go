@@ -27,10 +27,10 @@ func (c *Collector) announceStop() {
 		return
 	}
 	s, _ := c.env.Ensemble()
-	if _, member := s.Members.Member(c.self()); !member || s.Excluded != nil || s.FollowsZooKeeper() {
+	if _, member := s.Members.Member(c.env.Members.Self()); !member || s.Excluded != nil || s.FollowsZooKeeper() {
 		return
 	}
-	c.record(record{Event: &event{Kind: eventStop, Subject: c.self(), Text: serverName(c.self()) + " shut down"}})
+	c.record(record{Event: &event{Kind: eventStop, Subject: c.env.Members.Self(), Text: serverName(c.env.Members.Self()) + " shut down"}})
 	ctx, cancel := context.WithTimeout(context.Background(), announceTimeout)
 	defer cancel()
 	var all sync.WaitGroup

@@ -41,7 +41,7 @@ func (c *Collector) outliers() (found []Finding) {
 			all := kind.all(t)
 			for _, o := range all[:min(len(all), maxOutliers)] {
 				path := o.Node.Path()
-				text := kind.text(o.Node, path, c.env.Keeper)
+				text := kind.text(o.Node, path, c.from.Keeper)
 				found = append(found, Finding{Code: kind.code, Severity: Note, Text: text, Next: feature.KindOf(kind.code).Next, Path: path})
 			}
 			if more := len(all) - maxOutliers; more > 0 {
@@ -61,7 +61,7 @@ func (c *Collector) NodeWarnings(path string) (texts []string) {
 			return
 		}
 		for _, kind := range outlierKinds {
-			if text := kind.text(n, path, c.env.Keeper); text != "" {
+			if text := kind.text(n, path, c.from.Keeper); text != "" {
 				texts = append(texts, text)
 			}
 		}

@@ -55,10 +55,10 @@ type securityResponse struct {
 // readSecurity returns this server's posture. It blocks while a disk hangs.
 func (c *Collector) readSecurity() *Security {
 	p := c.env.Config.Posture()
-	if c.env.Auth != nil && c.env.View() != nil { // a member that is not serving is expected to be out of date
+	if c.env.View() != nil { // a member that is not serving is expected to be out of date
 		p.Secrets["the stored users"] = c.env.Auth.StoredUsers().Refresh().Fingerprint()
 	}
-	for use, sum := range c.env.Certificates.Truststores() {
+	for use, sum := range c.from.Certificates.Truststores() {
 		p.Secrets["the CAs and CRLs in the truststore for "+use] = sum
 	}
 	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
@@ -69,7 +69,7 @@ func (c *Collector) readSecurity() *Security {
 	if p.LoginError != nil {
 		s.FailedReloads = append(s.FailedReloads, "the JAAS file: "+config.HideSecrets(p.LoginError.Error()))
 	}
-	for _, f := range c.env.Certificates.Stale() {
+	for _, f := range c.from.Certificates.Stale() {
 		if f.Err != nil {
 			s.FailedReloads = append(s.FailedReloads, "the certificates for "+f.Use+": "+f.Err.Error())
 		} else {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/access"
 )
 
 // Stage is a pipeline stage that is enabled on a server.
@@ -106,7 +106,7 @@ func (c *Collector) stages() ([]Stage, map[string]stageDetails) {
 			if s.Consumer = consumerOf(&status); s.Consumer != nil && s.Consumer.Failing && !s.broken() {
 				cause = status.Consumer.LastError
 			}
-			d.LastError = withoutSecretSettings(words.SecretsOfCodecs(c.env.Stages).HideValues(cause), active)
+			d.LastError = withoutSecretSettings(access.SecretsOfCodecs(c.env.Stages).HideValues(cause), active)
 		}
 		list, details[s.ID] = append(list, s), d
 	}

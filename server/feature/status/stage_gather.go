@@ -27,7 +27,7 @@ const followUpTimeout = 500 * time.Millisecond
 
 // serveFacts handles callFacts. Texts that may name a node are sent only to verified members.
 func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer io.Writer) error {
-	f := factsResponse{Facts: c.Facts(ctx), Findings: feature.FindingsOf(&c.env.Features)}
+	f := factsResponse{Facts: c.Facts(ctx), Findings: c.from.Findings()}
 	f.Security = nil                                         // see callSecurity
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout) // a failing dial-back must not make this server appear unreachable
 	defer cancel()

@@ -63,7 +63,8 @@ func (c *Collector) monitorStages(ctx context.Context) {
 
 // warn logs the differences among the findings and updates the metrics.
 func (c *Collector) warn(findings []Finding, nowUs int64) {
-	m, log := &c.monitor, c.env.Runtime.Log.With().Str("component", "status").Logger()
+	m := &c.monitor
+	log := c.env.Log("status")
 	warned, leaderLacks := map[string]int64{}, int64(0)
 	for _, f := range findings {
 		message := "the members run different stages"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 func TestTrend(t *testing.T) {
@@ -48,9 +48,8 @@ func TestTrend(t *testing.T) {
 func TestForecastCountsTheArchiveAsFree(t *testing.T) {
 	for _, dataPerMinute := range []int64{0, 1 << 30} {
 		clock, free, archive := actortest.NewClock(), int64(100<<30), int64(50<<30)
-		c := &Collector{disks: []disk{{free: func() (int64, error) { return free, nil }}}, env: &words.Environment{
-			Runtime: &engine.Runtime{}, Reclaimable: func(bool) (int64, bool) { return archive, true },
-		}}
+		d := disk{free: func() (int64, error) { return free, nil }, reclaimable: func() (int64, bool) { return archive, true }}
+		c := &Collector{disks: []disk{d}, env: &feature.Env{Runtime: &engine.Runtime{}}}
 		c.env.Runtime.Clock = clock
 		for range 30 {
 			clock.Advance(time.Minute, func() {})

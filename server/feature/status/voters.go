@@ -145,9 +145,6 @@ func (c *Collector) countVoters() {
 
 // resetSince reports whether this member's directory has been admitted after an epoch, or not yet at all.
 func (c *Collector) resetSince(epoch uint32, self messages.ServerID) bool {
-	if c.env.Store == nil {
-		return false
-	}
 	id := c.env.Store.Identity()
 	return !slices.ContainsFunc(id.Roster.Entries, func(e messages.RosterEntry) bool {
 		return e.Server == self && e.Directory == id.Directory && e.Version.Epoch() <= epoch
@@ -159,7 +156,7 @@ func (c *Collector) shortfallPath() string {
 }
 
 func (c *Collector) loadShortfall() {
-	if c.env.Board == nil || c.env.Store == nil {
+	if c.env.Board == nil {
 		return
 	}
 	const limit = 1024
@@ -178,7 +175,7 @@ func (c *Collector) saveShortfall() {
 	c.mu.Lock()
 	s := c.shortfall
 	c.mu.Unlock()
-	if s == c.stored || c.env.Store == nil || c.env.View() == nil {
+	if s == c.stored || c.env.View() == nil {
 		return
 	}
 	text, err := json.Marshal(s)

@@ -60,10 +60,10 @@ func askMember[T any](ctx context.Context, c *Collector, id messages.ServerID, c
 }
 
 func (c *Collector) serveWarnings(_ context.Context, _ *members.Request, response io.Writer) error {
-	if c.env.RecentWarnings == nil {
+	if c.from.RecentWarnings == nil {
 		return errors.New("it is embedded in an application that does not provide the log (Options.RecentLog)")
 	}
-	return json.NewEncoder(response).Encode(latestWarnings(c.env.RecentWarnings()))
+	return json.NewEncoder(response).Encode(latestWarnings(c.from.RecentWarnings()))
 }
 
 // latestWarnings returns the distinct warnings in a log of JSON lines, newest first. It skips all other lines.

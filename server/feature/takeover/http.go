@@ -4,16 +4,28 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/troupekeeper/troupe/cluster/zookeeper"
+	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/internal/access"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 // actTimeout limits the wait for the ensemble to start serving writes. The step continues even if the caller disconnects.
 const actTimeout = 30 * time.Second
 
-// The parameters of POST /takeover.
-const (
-	ParameterStep = "step" // one of the steps
-	ParameterZxid = "zxid" // ZooKeeper's last zxid
+var (
+	// GetReport reports the members' progress.
+	GetReport = adminport.Endpoint[adminport.None, *Report]{Pattern: "GET /takeover"}
+	// RunStep performs a step.
+	RunStep = adminport.Endpoint[StepRequest, *Report]{Pattern: "POST /takeover"}
 )
+
+// StepRequest is the request of RunStep.
+type StepRequest struct {
+	Step string `param:"step"`
+	Zxid string `param:"zxid"` // ZooKeeper's last zxid; StepUndo ignores it
+}
 
 // The steps that the members perform.
 const (
@@ -22,57 +34,49 @@ const (
 	StepFinish = "finish" // take over
 )
 
-const standaloneText = "this server is standalone: only ensemble members can follow ZooKeeper"
+var errStandalone = feature.Failf(http.StatusConflict, "this server is standalone: only ensemble members can follow ZooKeeper")
 
-// Look returns the handler that reports the members' progress. The write function sends a JSON response. A nil Service represents a
-// standalone server.
-func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if s == nil {
-			http.Error(w, standaloneText, http.StatusConflict)
-			return
-		}
-		report := s.Report(r.Context())
-		s.addStoredQuotas(r.Context(), report)
-		write(w, http.StatusOK, report)
+// Start starts the feature. takeOver makes this server stop following ZooKeeper.
+func Start(env *feature.Env, takeOver func(zookeeper.TakeOver)) feature.Parts {
+	var s *Service // nil on a standalone server
+	if env.Board != nil {
+		s = newService(optionsOf(env, takeOver))
 	}
+	return feature.Parts{Stop: s.Close, Routes: []feature.Route{
+		env.Handle(GetReport, feature.Rule{Need: access.Viewer}, s.reportRoute),
+		env.Handle(RunStep, feature.Rule{Need: access.Admin}, s.stepRoute),
+	}}
 }
 
-// Act returns the handler that performs a step. The done callback receives the outcome of StepFinish, for the audit log.
-func (s *Service) Act(
-	write func(w http.ResponseWriter, status int, answer any), done func(r *http.Request, failed bool),
-) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if s == nil {
-			http.Error(w, standaloneText, http.StatusConflict)
-			return
-		}
-		query, step := r.URL.Query(), r.URL.Query().Get(ParameterStep)
-		var at Zxid
-		if err := at.UnmarshalText([]byte(query.Get(ParameterZxid))); step != StepUndo && (err != nil || at == 0) {
-			http.Error(w, "zxid must be ZooKeeper's last zxid, for example 0x100000005", http.StatusBadRequest)
-			return
-		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actTimeout)
-		defer cancel()
-		var report *Report
-		var err error
-		switch step {
-		case StepEnded:
-			report, err = s.NoteEnd(ctx, at)
-		case StepUndo:
-			report, err = s.NoteEnd(ctx, 0)
-		case StepFinish:
-			report, err = s.TakeOver(ctx, at)
-			done(r, err != nil)
-		default:
-			http.Error(w, "step must be ended, undo or finish", http.StatusBadRequest)
-			return
-		}
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusConflict)
-			return
-		}
-		write(w, http.StatusOK, report)
+func (s *Service) reportRoute(c *feature.Call, _ adminport.None) (*Report, error) {
+	if s == nil {
+		return nil, errStandalone
 	}
+	report := s.Report(c.Context())
+	s.addStoredQuotas(c.Context(), report)
+	return report, nil
+}
+
+func (s *Service) stepRoute(c *feature.Call, q StepRequest) (report *Report, err error) {
+	if s == nil {
+		return nil, errStandalone
+	}
+	var at Zxid
+	if err := at.UnmarshalText([]byte(q.Zxid)); q.Step != StepUndo && (err != nil || at == 0) {
+		return nil, feature.Failf(http.StatusBadRequest, "zxid must be ZooKeeper's last zxid, for example 0x100000005")
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context()), actTimeout)
+	defer cancel()
+	switch q.Step {
+	case StepEnded:
+		report, err = s.NoteEnd(ctx, at)
+	case StepUndo:
+		report, err = s.NoteEnd(ctx, 0)
+	case StepFinish:
+		report, err = s.TakeOver(ctx, at)
+		c.Audit("takeover", err != nil)
+	default:
+		return nil, feature.Failf(http.StatusBadRequest, "step must be ended, undo or finish")
+	}
+	return report, feature.Fail(http.StatusConflict, err)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -32,7 +32,7 @@ func (s *Service) addStoredQuotas(ctx context.Context, r *Report) {
 
 // quotaCheck finds data above a hard quota. It is safe for concurrent use.
 type quotaCheck struct {
-	env *words.Environment
+	env *feature.Env
 
 	mu     sync.Mutex // held while the tree is loaded from disk, which takes as much memory as serving it
 	zxid   messages.Zxid

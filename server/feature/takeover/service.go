@@ -18,7 +18,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
@@ -71,8 +70,8 @@ type Options struct {
 	Runtime *engine.Runtime
 }
 
-// OptionsOf returns the Options for a running server, and false if the server is standalone.
-func OptionsOf(env *words.Environment) (Options, bool) {
+// optionsOf returns the Options for a running member.
+func optionsOf(env *feature.Env, takeOver func(zookeeper.TakeOver)) Options {
 	o := Options{
 		Members: env.Members, Runtime: env.Runtime,
 		Membership: func() messages.Membership {
@@ -96,11 +95,11 @@ func OptionsOf(env *words.Environment) (Options, bool) {
 		o.AboveQuota = (&quotaCheck{env: env}).aboveQuota
 	}
 	if len(env.Config.Follow.Servers) > 0 {
-		o.TakeOver = env.TakeOver
+		o.TakeOver = takeOver
 	} else {
-		o.Inherit = env.TakeOver
+		o.Inherit = takeOver
 	}
-	return o, env.Board != nil
+	return o
 }
 
 // Service reports one member's state to the others and queries theirs. It is safe for concurrent use.
@@ -116,8 +115,8 @@ type Service struct {
 	endedAt   time.Time
 }
 
-// Start creates the service, which handles calls from other members until Close.
-func Start(o Options) *Service {
+// newService creates the service, which handles calls from other members until Close.
+func newService(o Options) *Service {
 	s := &Service{o: o}
 	if o.Runtime == nil {
 		world := engine.World{Clock: engine.RealClock(), Log: o.Log}

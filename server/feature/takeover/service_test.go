@@ -1,6 +1,7 @@
 package takeover
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +28,10 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/stages"
 )
 
 // end is ZooKeeper's last zxid.
@@ -114,7 +119,7 @@ func newMembers(t *testing.T) (list [3]*fake) {
 		listener := root.Spawn(link.NewListener(rt, acceptor, self, targets, link.DefaultListenerOptions()))
 		f := &fake{taken: taken}
 		f.follows(zookeeper.PhaseLooking, end)
-		f.Service = Start(Options{
+		f.Service = newService(Options{
 			Members: calls, Membership: membership, Status: f.now, TakeOver: f.takeOver,
 			Client: func() string { return "0.0.0.0:2181" }, Write: func(context.Context) error { return nil },
 			Log: zerolog.Nop(),
@@ -280,14 +285,19 @@ func TestZxid(t *testing.T) {
 // TestRoute sends both the command's requests and invalid ones to the HTTP handlers.
 func TestRoute(t *testing.T) {
 	all := newMembers(t)
-	failed := []bool{}
-	write := func(w http.ResponseWriter, status int, answer any) {
-		w.WriteHeader(status)
-		_ = json.NewEncoder(w).Encode(answer)
+	conf, _, err := config.Load("", nil, map[string]string{"dataDir": "data", "audit.enable": "true"})
+	if err != nil {
+		t.Fatal(err)
 	}
+	active, err := conf.ActiveStages(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var audit bytes.Buffer
+	env := &feature.Env{Audit: stages.NewAuditTrail(active, zerolog.New(&audit), engine.RealClock())}
 	ask := func(s *Service, query string) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()
-		act := s.Act(write, func(_ *http.Request, bad bool) { failed = append(failed, bad) })
+		act := env.Handle(RunStep, feature.Rule{}, s.stepRoute).Handler
 		act(w, httptest.NewRequest(http.MethodPost, "/takeover?"+query, nil))
 		return w
 	}
@@ -295,7 +305,7 @@ func TestRoute(t *testing.T) {
 		"": 400, "step=finish": 400, "step=finish&zxid=0x0": 400, "step=finish&zxid=12": 400, "step=other&zxid=0x1": 400,
 		"step=ended&zxid=0x1": 409, "step=undo": 200,
 	} {
-		if w := ask(all[0].Service, query); w.Code != status || len(failed) != 0 {
+		if w := ask(all[0].Service, query); w.Code != status || audit.Len() != 0 {
 			t.Errorf("%q: %d %s", query, w.Code, w.Body)
 		}
 	}
@@ -305,7 +315,8 @@ func TestRoute(t *testing.T) {
 	ask(all[0].Service, "step=finish&zxid=0x1")
 	w := ask(all[0].Service, "step=finish&zxid="+end.String())
 	var r Report
-	if err := json.Unmarshal(w.Body.Bytes(), &r); err != nil || r.Leader() != 3 || !slices.Equal(failed, []bool{true, false}) {
-		t.Errorf("%d %s, %v for the audit log", w.Code, w.Body, failed)
+	if err := json.Unmarshal(w.Body.Bytes(), &r); err != nil || r.Leader() != 3 ||
+		!regexp.MustCompile(`^.*takeover.*failure.*\n.*takeover.*success.*\n$`).Match(audit.Bytes()) {
+		t.Errorf("%d %s, %s in the audit log", w.Code, w.Body, &audit)
 	}
 }

@@ -14,7 +14,7 @@ func TestWatcherFollowsTheClockAndSurvivesPanics(t *testing.T) {
 	rt := engine.NewRuntime(engine.World{Clock: clock, Dispatchers: steps})
 	calls := members.New(members.Options{})
 	defer calls.Close()
-	s := Start(Options{Members: calls, Runtime: rt, Status: func() cluster.Status { panic("injected") }})
+	s := newService(Options{Members: calls, Runtime: rt, Status: func() cluster.Status { panic("injected") }})
 	defer s.Close()
 	clock.Advance(3*watchInterval, func() { steps.Settle() })
 	if rt.Panics() != 3 {

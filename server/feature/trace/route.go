@@ -1,61 +1,60 @@
 package trace
 
 import (
-	"bufio"
-	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine/timeline"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/notation"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 const (
 	roundInterval = 200 * time.Millisecond
 	idleInterval  = time.Second
-	// writeTimeout disconnects a reader that takes nothing for so long.
-	writeTimeout = 20 * time.Second
 
 	// holdsCall returns a member's timeline.Holds.
 	holdsCall    = "trace.holds"
 	holdsTimeout = time.Second
 )
 
-// Start adds the route /trace, and lets the command slow_writes see the leader's custom stages.
-func Start(env *words.Environment) (feature.Parts, error) {
-	if env.Members == nil {
-		return feature.Parts{}, nil
-	}
+// follow streams a trace until its duration is over, the reader leaves or the server stops.
+var follow = adminport.Endpoint[followRequest, Event]{Pattern: "GET /trace", Strict: true}
+
+// followRequest omits the parameters of the Filter, which each member parses for itself.
+type followRequest struct {
+	Actors bool          `param:"actors" empty:""`
+	For    time.Duration `param:"for" empty:""`
+}
+
+// Start starts the feature.
+func Start(env *feature.Env) feature.Parts {
 	env.Members.Handle(traceCall, newRecorder(env.Runtime, env.Members.Self()).serve)
 	env.Members.Handle(holdsCall, func(_ context.Context, _ *members.Request, response io.Writer) error {
 		return json.NewEncoder(response).Encode(env.Runtime.Metrics.Timeline.Holds())
 	})
-	env.StageHolds = func() []timeline.Hold { return holds(env) }
 	running, stop := context.WithCancel(context.Background())
-	route := feature.Route{
-		Pattern: "GET /trace", Need: access.Viewer, SameOrigin: true,
-		Parameters: []string{"path", "session", "user", "address", "errors", "slower", "actors", "for"},
-		Handler:    func(w http.ResponseWriter, r *http.Request) { serve(running, env, w, r) },
-	}
-	return feature.Parts{Stop: stop, Routes: []feature.Route{route}}, nil
+	route := env.HandleStream(follow, feature.Rule{Need: access.Viewer, SameOrigin: true}, (&service{env, running}).serve)
+	route.Parameters = append([]string{"path", "session", "user", "address", "errors", "slower"}, route.Parameters...)
+	return feature.Parts{Stop: stop, Routes: []feature.Route{route}}
 }
 
-// holds returns the holds of this member, and those of its leader if a stage there can delay writes.
-func holds(env *words.Environment) []timeline.Hold {
+type service struct {
+	env     *feature.Env
+	running context.Context //nolint:containedctx // it ends the streams when the server stops
+}
+
+// Holds returns the holds of this member, and those of its leader if a stage there can delay writes.
+func Holds(env *feature.Env) []timeline.Hold {
 	own := env.Runtime.Metrics.Timeline.Holds()
 	onLeader := func(s custom.Active) bool { return s.Place == custom.BeforePrep || s.Place == custom.BeforeProposal }
 	status, member := env.Ensemble()
@@ -68,64 +67,48 @@ func holds(env *words.Environment) []timeline.Hold {
 	return append(own, leaders...)
 }
 
-func parse(query url.Values) (a arguments, duration time.Duration, err error) {
-	a.Query = query
-	if _, err = ParseFilter(query); err != nil {
-		return a, 0, err
+func (s *service) serve(call *feature.Call, q followRequest, send func(...Event) error) error {
+	env := s.env
+	args := arguments{Query: call.URL.Query(), Actors: q.Actors, Reader: call.Caller.Address, Admin: call.Caller.Role == access.Admin}
+	if _, err := ParseFilter(args.Query); err != nil {
+		return feature.Fail(http.StatusBadRequest, err)
 	}
-	if a.Actors, err = strconv.ParseBool(cmp.Or(query.Get("actors"), "false")); err != nil {
-		return a, 0, fmt.Errorf("invalid actors %q: use true or false", query.Get("actors"))
+	if q.For < 0 {
+		return feature.Failf(http.StatusBadRequest, "invalid for %q: use a duration such as 30s", q.For)
 	}
-	if duration, err = notation.Duration(cmp.Or(query.Get("for"), "0")); err != nil || duration < 0 {
-		return a, 0, fmt.Errorf("invalid for %q: use a duration such as 30s", query.Get("for"))
-	}
-	return a, duration, nil
-}
-
-// serve streams a trace as JSON lines, until its duration is over, the reader leaves or running is canceled.
-func serve(running context.Context, env *words.Environment, w http.ResponseWriter, r *http.Request) {
-	args, duration, err := parse(r.URL.Query())
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	ctx, cancel := context.WithCancel(r.Context())
+	ctx, cancel := context.WithCancel(call.Context())
 	defer cancel()
-	defer context.AfterFunc(running, cancel)()
-	caller := access.CallerOf(ctx)
-	args.Reader, args.Admin = caller.Address, caller.Role == access.Admin
+	defer context.AfterFunc(s.running, cancel)()
 	c := &collector{calls: env.Members, args: args, wallMs: env.Runtime.Clock.WallMs, sources: map[messages.ServerID]*source{}}
 	events := c.round(ctx)
 	if c.refusal != nil {
-		http.Error(w, c.refusal.Error(), http.StatusServiceUnavailable)
-		return
+		return feature.Fail(http.StatusServiceUnavailable, c.refusal)
 	}
-	feature.SetContentType(w, "application/x-ndjson")
-	out := &stream{env: env, w: w, caller: caller, path: args.Query.Get("path")}
+	out := &stream{env: env, write: send, caller: call.Caller, path: args.Query.Get("path")}
 	began, ticker := time.Now(), time.NewTicker(roundInterval)
 	defer ticker.Stop()
 	for over := false; !over; {
-		if out.send(events) != nil {
-			return
+		if err := out.send(events); err != nil {
+			return err
 		}
 		select {
 		case <-ctx.Done():
-			return
+			return nil
 		case <-ticker.C:
 		}
-		over = duration > 0 && time.Since(began) >= duration
+		over = q.For > 0 && time.Since(began) >= q.For
 		events = c.round(ctx)
 	}
 	if len(c.waiting) > 0 {
 		events = append(events, c.round(ctx)...)
 	}
-	_ = out.send(append(events, Event{Type: End, Time: c.wallMs(), Member: env.Members.Self()})) // the reader notices a failure
+	return out.send(append(events, Event{Type: End, Time: c.wallMs(), Member: env.Members.Self()}))
 }
 
 // stream writes the events that a caller may see.
 type stream struct {
-	env    *words.Environment
-	w      http.ResponseWriter
+	env    *feature.Env
+	write  func(...Event) error
 	caller access.Caller
 	path   string // of the filter
 	idleAt time.Time
@@ -133,33 +116,27 @@ type stream struct {
 }
 
 func (s *stream) send(events []Event) error {
-	control := http.NewResponseController(s.w)
-	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // without deadlines, a disconnect is still detected
-	buffer := bufio.NewWriterSize(s.w, 32<<10)
-	lines := json.NewEncoder(buffer) // Flush reports its errors
+	var lines []Event
 	if time.Since(s.idleAt) >= idleInterval {
 		s.idleAt = time.Now()
-		_ = lines.Encode(Event{Type: Idle, Time: s.env.Runtime.Clock.WallMs(), Member: s.env.Members.Self()})
+		lines = append(lines, Event{Type: Idle, Time: s.env.Runtime.Clock.WallMs(), Member: s.env.Members.Self()})
 	}
 	visible := access.NewFilter(s.env.View(), s.env.Auth, s.caller)
 	for i := range events {
 		e := &events[i]
 		if hide(e, s.path, visible) {
-			_ = lines.Encode(e)
+			lines = append(lines, *e)
 		}
 	}
 	blind := s.path != "" && !visible.PastPath(messages.JoinPath(s.path, "child"))
 	if blind && !s.blind {
-		_ = lines.Encode(Event{
+		lines = append(lines, Event{
 			Type: Missing, Time: s.env.Runtime.Clock.WallMs(), Member: s.env.Members.Self(),
 			Text: "requests below the path are omitted while you cannot list it: check that it exists, its ACLs, and that there is a leader",
 		})
 	}
 	s.blind = blind
-	if err := buffer.Flush(); err != nil {
-		return err
-	}
-	return control.Flush()
+	return s.write(lines...)
 }
 
 // hide removes the parts of an event that the caller may not see, and reports whether it may see the rest. An event that a filter has

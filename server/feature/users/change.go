@@ -2,7 +2,6 @@ package users
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,16 +12,15 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/feature"
-	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
 const (
-	applyCall      = "users.apply" // its argument is the zxid of a change, or 0 to test whether the member supports stored users
-	changeTimeout  = 20 * time.Second
-	memberTimeout  = 3 * time.Second
-	maxChangeBytes = 4 << 10
+	applyCall     = "users.apply" // its argument is the zxid of a change, or 0 to test whether the member supports stored users
+	changeTimeout = 20 * time.Second
+	memberTimeout = 3 * time.Second
 )
 
 // refusal is an error that repeating the request does not fix.
@@ -30,32 +28,35 @@ type refusal struct{ error }
 
 var errNotServing = refusal{errors.New("this server is not currently serving requests: see `troupe status`")}
 
-func (s *store) listRoute(w http.ResponseWriter, _ *http.Request) {
-	feature.WriteJSON(&s.log, w, http.StatusOK, s.report(nil))
+var (
+	// List returns the stored users.
+	List = adminport.Endpoint[adminport.None, users.Report]{Pattern: "GET /users"}
+	// Apply adds, changes or removes a stored user.
+	Apply = adminport.Endpoint[users.Change, users.Report]{Pattern: "POST /users", MaxBody: 4 << 10}
+)
+
+var errInvalid = feature.Failf(http.StatusBadRequest, "invalid request: use `troupe user`")
+
+func (s *store) listRoute(*feature.Call, adminport.None) (users.Report, error) {
+	return s.report(nil), nil
 }
 
-func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
-	var change users.Change
-	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxChangeBytes))
-	d.DisallowUnknownFields()
-	if d.Decode(&change) != nil || users.CheckName(change.Name) != nil || users.CheckName(change.Action) != nil {
-		http.Error(w, "invalid request: use `troupe user`", http.StatusBadRequest)
-		return
+func (s *store) changeRoute(c *feature.Call, change users.Change) (none users.Report, err error) {
+	if users.CheckName(change.Name) != nil || users.CheckName(change.Action) != nil {
+		return none, errInvalid
 	}
 	// Removing the caller's own user cancels the request, which must still reach the other members.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), changeTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context()), changeTimeout)
 	defer cancel()
-	caller := access.CallerOf(r.Context())
-	warnings, err := s.change(ctx, caller.Address, &change)
-	s.env.Audit.Operator(caller.IDs, caller.Address, "user "+change.Action+" "+change.Name, err != nil)
+	warnings, err := s.change(ctx, c.Caller.Address, &change)
+	c.Audit("user "+change.Action+" "+change.Name, err != nil)
 	switch {
 	case errors.As(err, new(refusal)):
-		http.Error(w, err.Error(), http.StatusConflict)
+		return none, feature.Fail(http.StatusConflict, err)
 	case err != nil:
-		http.Error(w, "failed to store the users: "+err.Error()+"; check the outcome with `troupe user list`", http.StatusServiceUnavailable)
-	default:
-		feature.WriteJSON(&s.log, w, http.StatusOK, s.report(warnings))
+		return none, feature.Failf(http.StatusServiceUnavailable, "failed to store the users: %w; check the outcome with `troupe user list`", err)
 	}
+	return s.report(warnings), nil
 }
 
 // change stores a change and waits until the reachable members have applied it.

@@ -56,7 +56,7 @@ func (s *store) sessionsOf(ctx context.Context, identities []string, root string
 	examples := s.ephemeralsBelow(root)
 	for ids := range slices.Chunk(slices.Sorted(maps.Keys(examples)), sessionsPerQuery) {
 		connected := map[clients.ID]clients.Client{}
-		if list, err := s.env.Clients.List(ctx, clients.Query{Sessions: ids, Limit: len(ids)}); err == nil {
+		if list, err := s.clients.List(ctx, clients.Query{Sessions: ids, Limit: len(ids)}); err == nil {
 			for _, c := range list.Clients {
 				connected[c.Session] = c
 			}

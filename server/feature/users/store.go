@@ -17,10 +17,9 @@ import (
 	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
-	"github.com/troupekeeper/troupe/server/internal/access"
+	"github.com/troupekeeper/troupe/server/feature/clients"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -33,7 +32,8 @@ const (
 var table = systemnode.Table{Name: "users", Path: messages.UsersTablePath}
 
 type store struct {
-	env       *words.Environment
+	env       *feature.Env
+	clients   *clients.Service
 	log       zerolog.Logger
 	directory *users.Directory
 
@@ -62,16 +62,13 @@ func ReadInitial(c *config.Config) (*users.Table, error) {
 	return t, nil
 }
 
-// Start starts the feature. It does nothing if the application provides its own sasl scheme.
-func Start(env *words.Environment) (p feature.Parts, err error) {
+// Start starts the feature, with the result of ReadInitial. It does nothing if the application provides its own sasl scheme.
+func Start(env *feature.Env, initial *users.Table, connected *clients.Service) feature.Parts {
 	scheme := env.Auth.SASL()
 	if scheme == nil || scheme.Users == nil {
-		return p, nil
+		return feature.Parts{}
 	}
-	s := &store{env: env, directory: scheme.Users, log: env.Runtime.Log.With().Str("component", "users").Logger()}
-	if s.seed, err = ReadInitial(env.Config); err != nil {
-		return p, err
-	}
+	s := &store{env: env, clients: connected, seed: initial, directory: scheme.Users, log: env.Log("users")}
 	s.setBeforeServing()
 	s.directory.Update = s.update
 	members.HandleJSON(env.Members, applyCall, s.apply)
@@ -83,11 +80,10 @@ func Start(env *words.Environment) (p feature.Parts, err error) {
 	}
 	findings := func() []feature.Finding { return append(s.findings(), s.subtreeFindings()...) }
 	return feature.Parts{Stop: stop, Findings: findings, Routes: []feature.Route{
-		{Pattern: "GET /users", Need: access.Admin, Always: true, Data: true, SameOrigin: true, Handler: s.listRoute},
-		{Pattern: "POST /users", Need: access.Admin, Always: true, Data: true, Handler: s.changeRoute},
-		{Pattern: "POST /users/subtrees", Need: access.Admin, Always: true, Data: true, Parameters: []string{"dry_run"},
-			Handler: s.subtreesRoute},
-	}}, nil
+		env.Handle(List, feature.DataRule, s.listRoute),
+		env.Handle(Apply, feature.DataRule, s.changeRoute),
+		env.HandleStream(ApplySubtrees, feature.DataRule, s.subtreesRoute),
+	}}
 }
 
 // update makes the users in the tree effective. It costs one lookup if they have not changed.

@@ -6,11 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/security/users"
@@ -19,50 +16,40 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/limits"
-	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
-const (
-	maxSubtreeRequest = 64 << 10    // bytes
-	lineTimeout       = time.Minute // for sending one line of a response
-	maxCheckedNodes   = 10_000      // by one status, in all subtrees together
-)
+// maxCheckedNodes limits the nodes that one status checks, in all subtrees together.
+const maxCheckedNodes = 10_000
 
 var subtreeTable = systemnode.Table{Name: "users", Path: messages.SubtreesPath}
 
-// subtreesRoute executes a users.SubtreeChange, and responds with lines of users.SubtreeProgress.
-func (s *store) subtreesRoute(w http.ResponseWriter, r *http.Request) {
-	j := &subtreeJob{store: s, caller: access.CallerOf(r.Context()), previous: map[string]string{}}
-	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSubtreeRequest))
-	d.DisallowUnknownFields()
-	if d.Decode(&j.change) != nil || j.change.Check() != nil || (j.change.Action != "add" && j.change.Action != "remove") {
-		http.Error(w, "invalid request: use `troupe user`", http.StatusBadRequest)
-		return
+// ApplySubtrees gives subtrees to a user or releases them.
+var ApplySubtrees = adminport.Endpoint[SubtreeRequest, users.SubtreeProgress]{Pattern: "POST /users/subtrees", MaxBody: 64 << 10}
+
+// SubtreeRequest is the request of ApplySubtrees.
+type SubtreeRequest struct {
+	users.SubtreeChange
+	DryRun bool `param:"dry_run" json:"-"`
+}
+
+func (s *store) subtreesRoute(c *feature.Call, q SubtreeRequest, send func(...users.SubtreeProgress) error) error {
+	j := &subtreeJob{store: s, caller: c.Caller, change: q.SubtreeChange, previous: map[string]string{}}
+	if j.change.Check() != nil || (j.change.Action != "add" && j.change.Action != "remove") {
+		return errInvalid
 	}
-	query := r.URL.Query()
-	dryRun, err := strconv.ParseBool(query.Get("dry_run"))
-	if err != nil && query.Has("dry_run") {
-		http.Error(w, `parameter "dry_run" must be true or false`, http.StatusBadRequest)
-		return
-	}
-	w.Header().Set("Content-Type", "application/x-ndjson")
-	j.send = func() {
-		control := http.NewResponseController(w)
-		_ = control.SetWriteDeadline(time.Now().Add(lineTimeout))
-		_ = json.NewEncoder(w).Encode(j.progress) // a failure cancels the request
-		_ = control.Flush()
-	}
-	err = j.run(r.Context(), dryRun)
-	if !dryRun {
-		j.warnOfLocks(r.Context())
+	j.send = func() { _ = send(j.progress) } // a failure cancels the request
+	err := j.run(c.Context(), q.DryRun)
+	if !q.DryRun {
+		j.warnOfLocks(c.Context())
 		action := strings.Join(append([]string{"user " + j.change.Action + " " + j.change.Name}, j.change.Paths...), " --subtree ")
 		action = strings.Join(append([]string{action}, j.change.Share...), " --share ")
 		action = strings.Join(append([]string{action}, j.change.ShareRead...), " --share-read ")
 		if j.change.Sealed != nil {
 			action += fmt.Sprint(" --sealed=", *j.change.Sealed)
 		}
-		s.env.Audit.Operator(j.caller.IDs, j.caller.Address, action, err != nil)
+		c.Audit(action, err != nil)
 	}
 	switch {
 	case errors.As(err, new(refusal)):
@@ -72,7 +59,7 @@ func (s *store) subtreesRoute(w http.ResponseWriter, r *http.Request) {
 	default:
 		j.progress.Report = new(s.report(j.warnings))
 	}
-	j.send()
+	return send(j.progress)
 }
 
 // subtrees returns the subtrees in this server's tree, and none while it is not serving.

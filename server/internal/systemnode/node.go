@@ -7,8 +7,8 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/words"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/loopback"
 )
 
@@ -31,7 +31,7 @@ func (t Table) Lookup(nodes *tree.Tree) (tree.Node, bool) {
 }
 
 // Write replaces the table by the result of edit, which it calls again after a concurrent change. address is the IP address of the caller.
-func (t Table) Write(ctx context.Context, env *words.Environment, address string, edit Edit) error {
+func (t Table) Write(ctx context.Context, env *feature.Env, address string, edit Edit) error {
 	ctx = loopback.WithVia(ctx, t.Name)
 	c, err := env.Connect(ctx, address, []messages.Identity{messages.UserStore()})
 	if err != nil {
@@ -46,7 +46,7 @@ func (t Table) Write(ctx context.Context, env *words.Environment, address string
 	}
 }
 
-func (t Table) writeOnce(ctx context.Context, env *words.Environment, c *client.Client, edit Edit) error {
+func (t Table) writeOnce(ctx context.Context, env *feature.Env, c *client.Client, edit Edit) error {
 	if err := c.Sync(ctx, messages.SystemPath); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (t Table) create(ctx context.Context, c *client.Client, edit Edit) error {
 }
 
 // deleteForeign deletes the nodes that a client has created at the reserved path.
-func (t Table) deleteForeign(ctx context.Context, env *words.Environment) error {
+func (t Table) deleteForeign(ctx context.Context, env *feature.Env) error {
 	parent := messages.ParentPath(t.Path)
 	env.Runtime.Log.Warn().Str("component", t.Name).Str("path", parent).
 		Msg("deleting nodes that a client has created at the path reserved for stored " + t.Name)
@@ -107,7 +107,7 @@ func (t Table) deleteForeign(ctx context.Context, env *words.Environment) error 
 }
 
 // Await returns when this server has applied the transaction with the given zxid, or with an error when ctx ends.
-func Await(ctx context.Context, env *words.Environment, zxid messages.Zxid) error {
+func Await(ctx context.Context, env *feature.Env, zxid messages.Zxid) error {
 	for env.View().LastZxid() < zxid {
 		select {
 		case <-ctx.Done():

@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/history"
-	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -58,7 +58,7 @@ func TestUndeleteAtAFollower(t *testing.T) {
 		status, body = r.Status, r.Body
 		return status != http.StatusNotFound
 	})
-	var done admin.Undeletion
+	var done restore.Undeletion
 	lines := strings.Split(strings.TrimSpace(body), "\n")
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &done); err != nil || !done.Finished || done.Put != 3 {
 		t.Fatalf("undelete: %d %s, %v", status, body, err)
@@ -127,7 +127,7 @@ func TestSubtreeIsRestoredOverHTTP(t *testing.T) {
 	}
 	for _, dryRun := range []string{"true", "false"} {
 		r := s.HTTP(http.MethodPost, "/restore/subtree?path=/app&dry_run="+dryRun, backup, "Authorization", ann)
-		var done admin.SubtreeRestore
+		var done restore.SubtreeRestore
 		err := json.NewDecoder(strings.NewReader(r.Body)).Decode(&done)
 		if err != nil || !done.Finished || done.Changed != 1 || done.Added+done.Deleted != 0 {
 			t.Errorf("dry run %s: %+v, %v", dryRun, done, err)

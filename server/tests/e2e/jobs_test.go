@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/words"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/feature/monitor"
 )
 
@@ -29,10 +29,10 @@ func TestFailureIsShownWhileTheJobIsNeeded(t *testing.T) {
 		"leader that now follows": {engine.Job{Name: engine.JobSyncLearner, Learner: 2}, messages.Following, zab.PhaseBroadcast, false},
 		"removed member":          {engine.Job{Name: engine.JobSyncLearner, Learner: 3}, messages.Leading, zab.PhaseBroadcast, false},
 	} {
-		env := &words.Environment{Runtime: &engine.Runtime{Metrics: &engine.Metrics{}}, Board: &cluster.StatusBoard{}}
+		env := &feature.Env{Runtime: &engine.Runtime{Metrics: &engine.Metrics{}}, Board: &cluster.StatusBoard{}}
 		env.Board.PutPeer(cluster.PeerStatus{ID: 1, State: c.state, Members: messages.Membership{Members: []messages.Member{{ID: 1}, {ID: 2}}}})
 		env.Board.PutPhase(c.phase)
-		parts, _ := monitor.StartJobs(env)
+		parts := monitor.StartJobs(env)
 		env.Runtime.Metrics.Jobs.Report(c.job, errors.New("input/output error"))
 		found := parts.Findings()
 		shown := len(found) == 1 && found[0].KeepsOut == c.job.Learner && strings.HasSuffix(found[0].Text, "input/output error")

@@ -148,8 +148,8 @@ func TestRebalanceSelectsMembers(t *testing.T) {
 			t.Errorf("%q: want %d members in %s", query, want, body)
 		}
 	}
-	for _, query := range []string{"", "?count=0", "?count=1001", "?count=1&observers=perhaps"} {
-		mustContain(t, m.HTTP("POST", "/rebalance"+query, "").Body, "invalid parameter")
+	for query, name := range map[string]string{"": "count", "?count=0": "count", "?count=1001": "count", "?count=1&observers=x": "observers"} {
+		mustContain(t, m.HTTP("POST", "/rebalance"+query, "").Body, "invalid "+name)
 	}
 	e.Members[3].Stop()
 	mustContain(t, leader.HTTP("GET", "/rebalance", "").Body, `"even":true`)

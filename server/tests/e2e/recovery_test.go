@@ -47,8 +47,7 @@ func attemptRecovery(t *testing.T, m *servertest.Member) (r recovery.Report, err
 		}
 		return r.Possible
 	})
-	err = port.Post(ctx, "/recovery", url.Values{"agreed": {r.Agreed}, "accept_loss": {r.Loss}}, &r)
-	return r, err
+	return port.Call(ctx, recovery.Recover, recovery.Consent{Agreed: r.Agreed, AcceptedLoss: r.Loss})
 }
 
 // createRetrying creates a node, and retries while the ensemble has no leader.

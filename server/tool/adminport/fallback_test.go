@@ -56,7 +56,7 @@ func TestChoiceOfPort(t *testing.T) {
 		options := adminport.Options{Servers: c.server, HTTP: &http.Client{Transport: c.ports}, AnyEnsemble: c.anyEnsemble}
 		p, err := adminport.Find(t.Context(), options)
 		if err == nil {
-			err = p.Post(t.Context(), "/route", nil, &got)
+			got, err = p.Call(t.Context(), adminport.Endpoint[adminport.None, string]{Pattern: "POST /route"}, adminport.None{})
 		}
 		if err == nil && got != c.want || err != nil && (!strings.Contains(c.want, " ") || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: got %q and %v, want %q", name, got, err, c.want)

@@ -148,18 +148,10 @@ func errorText(resp *http.Response, body []byte) string {
 	return resp.Status
 }
 
-// Get sends a GET request and decodes the JSON response into document.
+// Get sends a GET request and decodes the JSON response into document, unless that is nil. It is for callers that cannot import the
+// route's Endpoint.
 func (p *Port) Get(ctx context.Context, path string, query url.Values, document any) error {
-	return p.document(ctx, http.MethodGet, path, query, document)
-}
-
-// Post sends a POST request and decodes the JSON response into document, unless document is nil.
-func (p *Port) Post(ctx context.Context, path string, query url.Values, document any) error {
-	return p.document(ctx, http.MethodPost, path, query, document)
-}
-
-func (p *Port) document(ctx context.Context, method, path string, query url.Values, document any) error {
-	resp, err := p.Do(ctx, method, path, query, nil)
+	resp, err := p.Do(ctx, http.MethodGet, path, query, nil)
 	if err != nil {
 		return err
 	}

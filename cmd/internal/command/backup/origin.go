@@ -8,7 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 )
 
 // checkOrigin requires --force if the backup file is possibly incomplete, or is not known to come from the target ensemble. An empty
@@ -18,7 +18,7 @@ func (r *restoreRun) checkOrigin(ctx context.Context) error {
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
-	var target admin.RestoreTarget
+	var target restore.Destination
 	err := r.port.Get(ctx, "/restore", url.Values{"ensemble": {""}}, &target)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func (r *restoreRun) checkOrigin(ctx context.Context) error {
 }
 
 // originRisks returns the reasons not to restore the backup with the given name.
-func originRisks(name string, info backup.Info, target admin.RestoreTarget) (risks []string) {
+func originRisks(name string, info backup.Info, target restore.Destination) (risks []string) {
 	foreign := ""
 	switch id := info.Ensemble.String(); {
 	case target.New != nil && *target.New:

@@ -7,16 +7,16 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 )
 
 func TestOriginRisks(t *testing.T) {
 	const id = "000000000000000a"
-	used := admin.RestoreTarget{Ensemble: id, New: new(false), Serving: true}
-	fresh := admin.RestoreTarget{Ensemble: id, New: new(true), Serving: true}
+	used := restore.Destination{Ensemble: id, New: new(false), Serving: true}
+	fresh := restore.Destination{Ensemble: id, New: new(true), Serving: true}
 	for _, c := range []struct {
 		info   backup.Info
-		target admin.RestoreTarget
+		target restore.Destination
 		want   string
 	}{
 		{backup.Info{Ensemble: 10}, used, ""},
@@ -26,9 +26,9 @@ func TestOriginRisks(t *testing.T) {
 		{backup.Info{Ensemble: 11}, fresh, ""},
 		{backup.Info{}, fresh, ""},
 		{backup.Info{Ensemble: 11, Incomplete: true}, fresh, "possibly incomplete"},
-		{backup.Info{Ensemble: 10}, admin.RestoreTarget{Ensemble: id}, ""},
-		{backup.Info{Ensemble: 11}, admin.RestoreTarget{Ensemble: id}, "may be a rebuild"},
-		{backup.Info{Ensemble: 11}, admin.RestoreTarget{}, "reports no id"},
+		{backup.Info{Ensemble: 10}, restore.Destination{Ensemble: id}, ""},
+		{backup.Info{Ensemble: 11}, restore.Destination{Ensemble: id}, "may be a rebuild"},
+		{backup.Info{Ensemble: 11}, restore.Destination{}, "reports no id"},
 	} {
 		got := strings.Join(originRisks("b", c.info, c.target), "\n")
 		if !strings.Contains(got, c.want) || (c.want == "" && got != "") {

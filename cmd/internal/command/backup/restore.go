@@ -3,14 +3,9 @@ package backup
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"net/http"
-	"net/url"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -86,7 +81,7 @@ func newRestore() *cobra.Command {
 			if !keepUsers && f.path != "" {
 				return cmdline.UsageError{Err: errors.New("--keep-users=false requires a full restore: --path always keeps the users")}
 			}
-			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}, close: func() {}}
+			r := &restoreRun{flags: &f, cmd: cmd, close: func() {}}
 			err := r.execute(ctx, args)
 			if err != nil && ctx.Err() != nil && !r.mayHaveStarted() {
 				fmt.Fprintln(cmd.ErrOrStderr(), "interrupted: nothing was restored")
@@ -117,7 +112,7 @@ type restoreRun struct {
 	port    *adminport.Port
 	file    string            // the argument; "" if there is none
 	keys    *encryption.Keys  // decrypt the files that this machine reads; may be nil
-	query   url.Values        // selects a point in time or a backup in the ensemble's backup.dir
+	query   restore.Selection // selects a point in time or a backup in the ensemble's backup.dir
 	input   *io.SectionReader // the backup to send; nil if query selects the state
 	close   func()            // releases input
 	info    backup.Info       // the header of the backup
@@ -195,14 +190,7 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 
 // request sends the restore request, shows the leader's progress, and returns the merged reports.
 func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report, error) {
-	query := url.Values{"progress": {""}}
-	maps.Copy(query, r.query)
-	if dryRun {
-		query.Set("dry_run", "true")
-	}
-	if keep := r.flags.keepUsers; keep != nil {
-		query.Set("keep_users", strconv.FormatBool(*keep))
-	}
+	q := restore.ReplaceRequest{DryRun: dryRun, Selection: r.query, Progress: true, KeepUsers: r.flags.keepUsers}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -212,20 +200,20 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	lost := func(err error) error {
 		return fmt.Errorf("the connection was lost (%w)", cmp.Or(context.Cause(ctx), err))
 	}
-	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, r.body(dryRun, p, silence))
+	lines, err := r.port.Stream(ctx, restore.ReplaceAll, q, r.body(dryRun, p, silence))
 	if err != nil {
 		if !notStarted(err) && !dryRun {
 			err = r.unknownOutcome(lost(err))
 		}
 		return nil, err
 	}
-	defer resp.Body.Close()
-	sum, in := &restore.Report{}, json.NewDecoder(resp.Body)
+	defer lines.Close()
+	sum := &restore.Report{}
 	phase, waiting := screen.ProgressFor(r.cmd.ErrOrStderr(), 0), false // phases appear only on a terminal
 	defer phase.Done()
 	for {
-		var next restore.Report
-		switch err := in.Decode(&next); {
+		next, err := lines.Next()
+		switch {
 		case errors.Is(err, io.EOF) && (dryRun || sum.Outcome != nil):
 			return sum, nil
 		case err != nil && dryRun:

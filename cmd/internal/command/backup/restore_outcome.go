@@ -36,7 +36,7 @@ var errSilent = errors.New("the server has stopped responding")
 // firstSilence returns how long the server may take to respond. It is silent while it reads a backup from its backup.dir, for which it
 // gets the time of several retries, plus a second for each MiB.
 func (r *restoreRun) firstSilence() time.Duration {
-	if r.query.Has("name") {
+	if r.query.Name != nil {
 		return 4*uploadSilence + time.Duration(r.info.FileBytes>>20)*time.Second
 	}
 	return uploadSilence

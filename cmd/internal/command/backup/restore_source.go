@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
@@ -54,9 +53,9 @@ func (r *restoreRun) selectSource(ctx context.Context, args []string) (err error
 	case len(args) > 0:
 		err = r.openFile(ctx)
 	case when.Zxid != 0:
-		r.query.Set("at_zxid", when.Zxid.String())
+		r.query.AtZxid = when.Zxid.String()
 	default:
-		r.query.Set("at_ms", strconv.FormatInt(when.Time.UnixMilli(), 10))
+		r.query.At = &when.Time
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)
@@ -97,7 +96,7 @@ func (r *restoreRun) selectListed(ctx context.Context, openErr error) error {
 	for _, e := range catalog.Backups {
 		if name := path.Base(e.File); r.file == name || r.file == e.File {
 			fmt.Fprintf(r.cmd.ErrOrStderr(), "using %s from the ensemble's backup.dir\n", text.Printable(e.File))
-			r.query.Set("name", name)
+			r.query.Name = &name
 			r.info.Incomplete, r.info.FileBytes = e.Incomplete, e.FileBytes
 			r.info.Ensemble, _ = archive.ParseEnsemble(e.Ensemble) // 0 if the backup has no id
 			return nil

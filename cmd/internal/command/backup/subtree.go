@@ -2,19 +2,14 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"net/http"
-	"net/url"
-	"strconv"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
-	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
 )
@@ -51,7 +46,7 @@ func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 }
 
 // subtreeRisks returns the reasons not to execute a plan.
-func subtreeRisks(plan *admin.SubtreeRestore) []string {
+func subtreeRisks(plan *restore.SubtreeRestore) []string {
 	risks := operate.OtherUsersRisk(plan.OtherUsers)
 	if plan.Path == messages.RootPath && plan.Changed+plan.Deleted > 0 {
 		risks = append(risks, "--path / rolls back the nodes of all applications")
@@ -63,19 +58,17 @@ func subtreeRisks(plan *admin.SubtreeRestore) []string {
 }
 
 // requestSubtree sends the request and reads progress reports until the final one.
-func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun bool) (*admin.SubtreeRestore, error) {
-	query := url.Values{"path": {path}, "dry_run": {strconv.FormatBool(dryRun)}}
-	maps.Copy(query, r.query)
+func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun bool) (*restore.SubtreeRestore, error) {
+	q := restore.SubtreeRequest{Path: path, DryRun: dryRun, Selection: r.query}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), 0)
 	defer p.Done()
-	resp, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, r.body(dryRun, p, nil))
+	lines, err := r.port.Stream(ctx, restore.ReplaceSubtree, q, r.body(dryRun, p, nil))
 	if err != nil {
 		return nil, err
 	}
-	defer resp.Body.Close()
-	for in := json.NewDecoder(resp.Body); ; {
-		next := &admin.SubtreeRestore{}
-		err := in.Decode(next)
+	defer lines.Close()
+	for {
+		next, err := lines.Next()
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("the response from %s was interrupted, so the subtree may be only partly restored; run the same command to "+
@@ -83,13 +76,13 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 		case next.Error != "":
 			return nil, errors.New(next.Error)
 		case next.Finished:
-			return next, nil
+			return &next, nil
 		}
 		p.Show("%d nodes restored", next.Added+next.Changed+next.Deleted)
 	}
 }
 
-func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
+func writeSubtree(w io.Writer, s *restore.SubtreeRestore) {
 	verb := "added"
 	if s.DryRun {
 		verb = "would be added"

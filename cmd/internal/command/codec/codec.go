@@ -3,21 +3,14 @@ package codec
 import (
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/feature/extensions"
 )
-
-// result is the JSON document of server/feature/extensions.
-type result struct {
-	ID    string   `json:"id"`
-	Paths []string `json:"paths"`
-}
 
 // New returns the codec command.
 func New() *cobra.Command {
@@ -49,9 +42,7 @@ func newRetire() *cobra.Command {
 		}
 		ctx, stop := operate.Context(cmd)
 		defer stop()
-		r, err := operate.Do[result](ctx, o, operate.Request{
-			Feature: "retiring a codec", Method: http.MethodPost, Path: "/codecs/" + url.PathEscape(args[0]) + "/retire",
-		})
+		r, err := operate.Call(ctx, o, "retiring a codec", extensions.RetireCodec, extensions.RetireRequest{ID: args[0]})
 		if err != nil {
 			return err
 		}

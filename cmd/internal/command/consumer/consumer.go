@@ -4,25 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
+	"github.com/troupekeeper/troupe/server/feature/extensions"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
-	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
-// result is the JSON document of server/feature/extensions.
-type result struct {
-	ID     string `json:"id"`
-	From   string `json:"from"`
-	To     string `json:"to"`
-	Stored bool   `json:"stored"`
-}
-
-func (r result) commits() string {
+func commits(r extensions.Skipped) string {
 	if r.From == r.To {
 		return fmt.Sprintf("the commit %s for the consumer %s", r.To, r.ID)
 	}
@@ -55,42 +45,36 @@ func newSkip() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		query := url.Values{"dry_run": {"true"}}
+		q := extensions.SkipRequest{ID: args[0], DryRun: true}
 		if cmd.Flags().Changed("to") {
-			query.Set("to", *to)
+			q.To = to
 		}
-		r, err := post(cmd, o, args[0], query)
+		r, err := post(cmd, o, q)
 		if err != nil {
 			return err
 		}
 		if *dryRun {
-			return f.Print(cmd, r, func(w io.Writer) { fmt.Fprintln(w, "would skip", r.commits()) })
+			return f.Print(cmd, r, func(w io.Writer) { fmt.Fprintln(w, "would skip", commits(r)) })
 		}
-		if err := f.Confirm(cmd, "Skip "+r.commits()+"?"); err != nil {
+		if err := f.Confirm(cmd, "Skip "+commits(r)+"?"); err != nil {
 			return err
 		}
-		if r, err = post(cmd, o, args[0], url.Values{"to": {r.To}}); err != nil {
+		if r, err = post(cmd, o, extensions.SkipRequest{ID: q.ID, To: new(r.To)}); err != nil {
 			return err
 		}
 		if !r.Stored {
 			return errors.Join(f.Print(cmd, r, func(io.Writer) {}), fmt.Errorf("the leader is skipping %s, but the consumer has not accepted "+
-				"the notice of the gap yet; the leader retries the notice, and a new leader would retry the commits: see `troupe status`", r.commits()))
+				"the notice of the gap yet; the leader retries the notice, and a new leader would retry the commits: see `troupe status`", commits(r)))
 		}
 		return f.Print(cmd, r, func(w io.Writer) {
-			fmt.Fprintf(w, "skipped %s, which has accepted the notice of the gap\n", r.commits())
+			fmt.Fprintf(w, "skipped %s, which has accepted the notice of the gap\n", commits(r))
 		})
 	}
 	return c
 }
 
-func post(cmd *cobra.Command, o adminport.Options, id string, query url.Values) (r result, err error) {
+func post(cmd *cobra.Command, o adminport.Options, q extensions.SkipRequest) (extensions.Skipped, error) {
 	ctx, stop := operate.Context(cmd)
 	defer stop()
-	r, err = operate.Do[result](ctx, o, operate.Request{
-		Feature: "skipping commits", Method: http.MethodPost, Path: "/consumers/" + url.PathEscape(id) + "/skip", Query: query,
-	})
-	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusBadRequest {
-		return r, cmdline.UsageError{Err: err}
-	}
-	return r, err
+	return operate.Call(ctx, o, "skipping commits", extensions.SkipBatch, q)
 }

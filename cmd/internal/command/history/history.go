@@ -22,6 +22,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/history"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/screen"
@@ -76,8 +77,8 @@ func New() *cobra.Command {
 		}
 		shell := operate.ShellOf(cmd.Context())
 		path := shell.ServerPath(args[0])
-		values := url.Values{"path": {path}, "limit": {strconv.Itoa(query.limit)}, "all": {strconv.FormatBool(query.all)}}
-		if err := since(values, query.since, time.Now()); err != nil {
+		q := restore.HistoryRequest{Path: path, Limit: &query.limit, All: query.all}
+		if err := since(&q, query.since, time.Now()); err != nil {
 			return err
 		}
 		ctx, cancel := operate.Context(cmd)
@@ -99,16 +100,16 @@ func New() *cobra.Command {
 			}
 			return err
 		}
-		var found history.Changes
-		get := func() (any, error) { return nil, port.Get(ctx, "/history", values, &found) }
-		if _, err := operate.Await(ctx, cmd.ErrOrStderr(), searching+"; --since shortens the search", get); err != nil {
+		get := func() (*history.Changes, error) { return port.Call(ctx, restore.GetHistory, q) }
+		found, err := operate.Await(ctx, cmd.ErrOrStderr(), searching+"; --since shortens the search", get)
+		if err != nil {
 			return err
 		}
 		found.Path = shell.ClientPath(found.Path)
 		for i := range found.Changes {
 			found.Changes[i].Path = shell.ClientPath(found.Changes[i].Path)
 		}
-		return f.Print(cmd, &found, func(w io.Writer) { list(w, &found, query.all) })
+		return f.Print(cmd, found, func(w io.Writer) { list(w, found, query.all) })
 	}
 	return cmd
 }
@@ -120,21 +121,12 @@ func checkPath(path string) error {
 	return nil
 }
 
-// since parses the value of --since and adds it to the query parameters.
-func since(values url.Values, text string, now time.Time) error {
-	if text == "" {
-		return nil
+// since parses the value of --since and adds it to a request.
+func since(q *restore.HistoryRequest, text string, now time.Time) (err error) {
+	if text != "" {
+		q.SinceTime, q.Since, err = operate.Moment("--since", text, now)
 	}
-	at, zxid, err := operate.Moment("--since", text, now)
-	switch {
-	case err != nil:
-		return err
-	case zxid != 0:
-		values.Set("since", zxid.String())
-	default:
-		values.Set("since_ms", strconv.FormatInt(at.UnixMilli(), 10))
-	}
-	return nil
+	return err
 }
 
 // value fetches the data that a node had at a zxid.

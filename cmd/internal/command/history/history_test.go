@@ -1,27 +1,23 @@
 package history
 
 import (
-	"net/url"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/persistence/history"
-	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 )
 
 func TestSince(t *testing.T) {
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	for text, want := range map[string]string{
-		"": "", "2h": "since_ms=" + strconv.FormatInt(now.Add(-2*time.Hour).UnixMilli(), 10), "0x10": "since=0x10",
-	} {
-		got := url.Values{}
-		if err := since(got, text, now); err != nil || got.Encode() != want {
-			t.Errorf("%q: %s, %v, want %s", text, got.Encode(), err, want)
+	for text, want := range map[string]restore.HistoryRequest{"": {}, "2h": {SinceTime: now.Add(-2 * time.Hour)}, "0x10": {Since: 0x10}} {
+		var got restore.HistoryRequest
+		if err := since(&got, text, now); err != nil || got != want {
+			t.Errorf("%q: %+v, %v, want %+v", text, got, err, want)
 		}
 	}
-	if since(url.Values{}, "yesterday", now) == nil {
+	if since(&restore.HistoryRequest{}, "yesterday", now) == nil {
 		t.Error("yesterday is understood")
 	}
 }
@@ -51,7 +47,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 	list(&out, h, true)
 	h.Changes = nil
 	list(&out, h, false)
-	printPlan(&out, &admin.Undeletion{Path: "/" + evil, As: evil, User: evil, DeletedMs: 1})
+	printPlan(&out, &restore.Undeletion{Path: "/" + evil, As: evil, User: evil, DeletedMs: 1})
 	if strings.Contains(out.String(), "\x1b") || !strings.Contains(out.String(), "[2J") {
 		t.Errorf("%q", out.String())
 	}

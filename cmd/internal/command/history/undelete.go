@@ -2,19 +2,15 @@ package history
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
-	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/feature/restore"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
@@ -60,10 +56,9 @@ func NewUndelete() *cobra.Command {
 			return err
 		}
 		shell := operate.ShellOf(ctx)
-		values := url.Values{"path": {shell.ServerPath(args[0])}, "as": {shell.ServerPath(as)}, "at": {at}}
-		request := func(dryRun bool) (admin.Undeletion, error) {
-			values.Set("dry_run", strconv.FormatBool(dryRun))
-			return undelete(ctx, port, values, cmd.ErrOrStderr())
+		request := func(dryRun bool) (restore.Undeletion, error) {
+			q := restore.UndeleteRequest{Path: shell.ServerPath(args[0]), As: shell.ServerPath(as), At: at, DryRun: dryRun}
+			return undelete(ctx, port, q, cmd.ErrOrStderr())
 		}
 		plan, err := request(true)
 		if err != nil {
@@ -102,16 +97,15 @@ func NewUndelete() *cobra.Command {
 }
 
 // undelete sends one request, prints its progress, and returns the result with the paths that the user sees.
-func undelete(ctx context.Context, port *adminport.Port, values url.Values, progress io.Writer) (admin.Undeletion, error) {
-	post := func() (*http.Response, error) { return port.Do(ctx, http.MethodPost, "/undelete", values, nil) } //nolint:bodyclose // below
-	resp, err := operate.Await(ctx, progress, searching, post)
+func undelete(ctx context.Context, port *adminport.Port, q restore.UndeleteRequest, progress io.Writer) (restore.Undeletion, error) {
+	post := func() (*adminport.Lines[restore.Undeletion], error) { return port.Stream(ctx, restore.PutBack, q, nil) }
+	lines, err := operate.Await(ctx, progress, searching, post)
 	if err != nil {
-		return admin.Undeletion{}, err
+		return restore.Undeletion{}, err
 	}
-	defer resp.Body.Close()
-	for lines := json.NewDecoder(resp.Body); ; {
-		var last admin.Undeletion
-		err := lines.Decode(&last)
+	defer lines.Close()
+	for {
+		last, err := lines.Next()
 		switch {
 		case err != nil:
 			return last, fmt.Errorf("%s: the response ended early, so only some nodes may have been restored; run the same command to resume: %w",
@@ -130,7 +124,7 @@ func undelete(ctx context.Context, port *adminport.Port, values url.Values, prog
 	}
 }
 
-func printPlan(w io.Writer, u *admin.Undeletion) {
+func printPlan(w io.Writer, u *restore.Undeletion) {
 	if u.DeletedMs != 0 {
 		by := "the server itself"
 		if u.User != "" {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
-	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/feature/join"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
@@ -87,8 +86,8 @@ func runAbove(cmd *cobra.Command, f *operate.Flags, last int) error {
 	if err != nil {
 		return err
 	}
-	var report status.Report
-	if err := port.Get(ctx, "/status", nil, &report); err != nil {
+	report, err := port.Call(ctx, status.GetReport, adminport.None{})
+	if err != nil {
 		return err
 	}
 	var down, up []messages.ServerID
@@ -118,8 +117,8 @@ func runAbove(cmd *cobra.Command, f *operate.Flags, last int) error {
 }
 
 func remove(ctx context.Context, cmd *cobra.Command, f *operate.Flags, port *adminport.Port, member string) error {
-	var left admin.Left
-	if err := port.Post(ctx, "/leave", url.Values{"member": {member}}, &left); err != nil {
+	left, err := port.Call(ctx, join.RemoveMember, join.RemoveRequest{Member: &member})
+	if err != nil {
 		return err
 	}
 	if slices.Contains(left.Voters, left.Removed) || slices.Contains(left.Observers, left.Removed) {
@@ -140,8 +139,7 @@ func describe(ctx context.Context, port *adminport.Port, member string) string {
 	if err != nil {
 		return "the server at " + member
 	}
-	var report status.Report
-	if err := port.Get(ctx, "/status", nil, &report); err == nil { // the removal does not depend on the status
+	if report, err := port.Call(ctx, status.GetReport, adminport.None{}); err == nil { // the removal does not depend on the status
 		for _, m := range report.Members {
 			if int(m.ID) == id && len(m.Addresses) > 0 {
 				return fmt.Sprintf("server %d at %s", id, m.Addresses[0])

@@ -3,12 +3,10 @@ package limit
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"net/http"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -18,40 +16,10 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/feature/limits"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
-
-// setting, change and report are the JSON documents of server/feature/limits, which validates them.
-type setting struct {
-	Address string  `json:"address,omitempty"`
-	User    string  `json:"user,omitempty"`
-	Path    string  `json:"path,omitempty"`
-	Rate    float64 `json:"rate,omitempty"`
-	Block   bool    `json:"block,omitempty"`
-
-	KeepAlive bool `json:"keep_alive,omitempty"`
-}
-
-type change struct {
-	setting
-	Action string `json:"action"`
-	ForMs  int64  `json:"for_ms,omitempty"`
-	All    bool   `json:"all,omitempty"`
-	Force  bool   `json:"force,omitempty"`
-}
-
-type report struct {
-	Limits []struct {
-		setting
-		UntilMs    int64 `json:"until_ms,omitempty"`
-		LeftMs     int64 `json:"left_ms,omitempty"`
-		PathHidden bool  `json:"path_hidden,omitempty"`
-		Delayed    int64 `json:"delayed"`
-		Waiting    int   `json:"waiting"`
-	} `json:"limits"`
-	Warnings []string `json:"warnings,omitempty"`
-}
 
 // New returns the limit command.
 func New() *cobra.Command {
@@ -86,14 +54,14 @@ func (o *once) Set(value string) error {
 	return nil
 }
 
-func (s *setting) addSelector(c *cobra.Command) {
+func addSelector(c *cobra.Command, s *limits.Setting) {
 	c.Flags().Var((*once)(&s.Address), "address", "select the clients at an `IP` address or in a CIDR block")
 	c.Flags().Var((*once)(&s.User), "user", "select the clients that have logged in as `NAME` or SCHEME:NAME")
 	c.Flags().Var((*once)(&s.Path), "path", "select the requests for `PATH` and the nodes below it")
 }
 
 // selector describes the selected requests. It is empty if there is no selector.
-func (s *setting) selector() string {
+func selector(s limits.Setting) string {
 	var parts []string
 	for _, field := range [][2]string{{"address", s.Address}, {"user", s.User}, {"path", s.Path}} {
 		if field[1] != "" {
@@ -103,7 +71,7 @@ func (s *setting) selector() string {
 	return strings.Join(parts, " and ")
 }
 
-func (s *setting) rate() string {
+func formatRate(s limits.Setting) string {
 	if s.Block {
 		return "blocked"
 	}
@@ -115,8 +83,8 @@ func newAdd() *cobra.Command {
 		Use: "add", Short: "Add a limit, or replace the limit with the same selector", Args: cobra.NoArgs,
 		Example: "  troupe limit add --address 10.0.0.0/24 --rate 100 --for 1h\n  troupe limit add --user batch --path /queue --block",
 	}
-	add := change{Action: "add"}
-	add.addSelector(c)
+	add := limits.Change{Action: "add"}
+	addSelector(c, &add.Setting)
 	c.Flags().Float64Var(&add.Rate, "rate", 0, "allow `N` requests per second on each member, for all selected clients together")
 	c.Flags().BoolVar(&add.Block, "block", false, "hold the selected requests until the limit ends; sessions stay alive")
 	c.Flags().BoolVar(&add.KeepAlive, "keep-alive", false,
@@ -126,7 +94,7 @@ func newAdd() *cobra.Command {
 	f := operate.Add(c, true)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch add.ForMs = duration.Milliseconds(); {
-		case add.selector() == "":
+		case selector(add.Setting) == "":
 			return usage("select clients with --address, --user or --path")
 		case cmd.Flags().Changed("rate") == add.Block:
 			return usage("specify either --rate N or --block")
@@ -135,9 +103,10 @@ func newAdd() *cobra.Command {
 		case cmd.Flags().Changed("for") && add.ForMs <= 0:
 			return usage("invalid --for: use a positive duration, such as 30m or 1h")
 		}
-		done, until := "limited "+add.selector()+" to "+add.rate()+" on each member", "until `troupe limit remove`"
+		done := "limited " + selector(add.Setting) + " to " + formatRate(add.Setting) + " on each member"
+		until := "until `troupe limit remove`"
 		if add.Block {
-			done = "blocked " + add.selector()
+			done = "blocked " + selector(add.Setting)
 		}
 		if add.KeepAlive {
 			done += ", with keep-alive"
@@ -155,18 +124,18 @@ func newRemove() *cobra.Command {
 		Use: "remove", Short: "Remove a limit, and release the requests that wait for it", Args: cobra.NoArgs,
 		Example: "  troupe limit remove --address 10.0.0.0/24\n  troupe limit remove --all",
 	}
-	remove := change{Action: "remove"}
-	remove.addSelector(c)
+	remove := limits.Change{Action: "remove"}
+	addSelector(c, &remove.Setting)
 	c.Flags().BoolVar(&remove.All, "all", false, "remove all limits")
 	f := operate.Add(c, true)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
-		case remove.All != (remove.selector() == ""):
+		case remove.All != (selector(remove.Setting) == ""):
 			return usage("specify either the limit's --address, --user and --path, or --all")
 		case remove.All:
 			return send(cmd, f, &remove, "removed all limits")
 		}
-		return send(cmd, f, &remove, "removed the limit for "+remove.selector())
+		return send(cmd, f, &remove, "removed the limit for "+selector(remove.Setting))
 	}
 	return c
 }
@@ -175,7 +144,7 @@ func newList() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the limits that are in effect", Example: "  troupe limit list --json", Args: cobra.NoArgs}
 	f := operate.Add(c, false)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		r, err := request(cmd, f, http.MethodGet, nil)
+		r, err := request(cmd, f, limits.List, adminport.None{})
 		if err != nil {
 			return err
 		}
@@ -195,7 +164,7 @@ func newList() *cobra.Command {
 			if l.PathHidden {
 				l.Path = "[hidden by an ACL]"
 			}
-			rate := l.rate()
+			rate := formatRate(l.Setting)
 			if l.KeepAlive {
 				rate += ",keep-alive"
 			}
@@ -206,12 +175,8 @@ func newList() *cobra.Command {
 	return c
 }
 
-func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
-	body, err := json.Marshal(c)
-	if err != nil {
-		return err
-	}
-	r, err := request(cmd, f, http.MethodPost, body)
+func send(cmd *cobra.Command, f *operate.Flags, c *limits.Change, done string) error {
+	r, err := request(cmd, f, limits.Apply, *c)
 	if err != nil {
 		return err
 	}
@@ -219,17 +184,14 @@ func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
 }
 
 // request calls the route and prints the warnings in its response.
-func request(cmd *cobra.Command, f *operate.Flags, method string, body []byte) (r report, err error) {
+func request[Q any](cmd *cobra.Command, f *operate.Flags, e adminport.Endpoint[Q, limits.Report], q Q) (r limits.Report, err error) {
 	ctx, stop := operate.Context(cmd)
 	defer stop()
 	o, err := f.HTTP(cmd)
 	if err != nil {
 		return r, err
 	}
-	r, err = operate.Do[report](ctx, o, operate.Request{Feature: "limits", Method: method, Path: "/limits", Body: body})
-	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusBadRequest {
-		return r, cmdline.UsageError{Err: err}
-	}
+	r, err = operate.Call(ctx, o, "limits", e, q)
 	for _, warning := range r.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", text.Printable(warning))
 	}

@@ -3,7 +3,6 @@ package loglevel
 import (
 	"fmt"
 	"io"
-	"net/url"
 	"strconv"
 	"time"
 
@@ -12,16 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/feature/loglevel"
 )
-
-// response is that of POST /log-level.
-type response struct {
-	Members []struct {
-		Member  messages.ServerID `json:"member"`
-		Level   string            `json:"level,omitempty"`
-		Problem string            `json:"problem,omitempty"`
-	} `json:"members"`
-}
 
 // New returns the log-level command.
 func New() *cobra.Command {
@@ -37,9 +28,9 @@ func New() *cobra.Command {
 	duration := c.Flags().Duration("for", 10*time.Minute, "how long the level lasts, at most 24h")
 	member := c.Flags().Uint8("member", 0, "change only the server with this `ID`")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		query := url.Values{"level": args, "for": {duration.String()}}
+		q := loglevel.Request{Level: args[0], For: *duration}
 		if c.Flags().Changed("member") {
-			query.Set("member", strconv.Itoa(int(*member)))
+			q.Member = new(messages.ServerID(*member))
 		}
 		ctx, cancel := operate.Context(c)
 		defer cancel()
@@ -47,24 +38,22 @@ func New() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var r response
-		if err := port.Post(ctx, "/log-level", query, &r); err != nil {
+		r, err := port.Call(ctx, loglevel.Raise, q)
+		if err != nil {
 			return err
 		}
-		if err := f.Print(c, &r, func(w io.Writer) { r.print(w, args[0], *duration) }); err != nil {
+		if err := f.Print(c, &r, func(w io.Writer) { printResponse(w, r, args[0], *duration) }); err != nil {
 			return err
 		}
-		for _, m := range r.Members {
-			if m.Problem != "" {
-				return operate.ExitCode(1)
-			}
+		if r.Failed() {
+			return operate.ExitCode(1)
 		}
 		return nil
 	}
 	return c
 }
 
-func (r *response) print(w io.Writer, level string, duration time.Duration) {
+func printResponse(w io.Writer, r loglevel.Response, level string, duration time.Duration) {
 	for _, m := range r.Members {
 		name := "server " + strconv.Itoa(int(m.Member))
 		if m.Member == 0 {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -15,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/probes"
+	"github.com/troupekeeper/troupe/server/feature/rebalance"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
@@ -38,22 +37,8 @@ const (
 	stepTimeout, surveyTimeout = time.Minute, 15 * time.Second
 )
 
-// result is the response of /rebalance, and the output of --json.
-type result struct {
-	Members []struct {
-		Member  messages.ServerID `json:"member"`
-		Clients int               `json:"clients"`
-		Planned int               `json:"planned"`
-	} `json:"members"`
-	Even     bool           `json:"even"`
-	Moves    int            `json:"moves"`
-	Skipped  map[string]int `json:"skipped"`
-	Moved    int            `json:"moved"`
-	Returned int            `json:"returned"`
-	Missing  []string       `json:"missing,omitempty"`
-
-	Unmatched []string `json:"unmatched,omitempty"`
-}
+// result is the latest plan with the totals of all steps, and the output of --json.
+type result struct{ rebalance.Plan }
 
 var skipReasons = map[string]string{
 	"ephemerals": "with ephemeral nodes (see --ephemerals)", "clickhouse": "of ClickHouse", "local_session": "with a local session",
@@ -81,7 +66,7 @@ func New() *cobra.Command {
 		ctx, stop := operate.Context(c)
 		defer stop()
 		e := &operate.Ensemble{Flags: f, Command: c}
-		query := url.Values{"ephemerals": {fmt.Sprint(*owners)}, "observers": {fmt.Sprint(*observers)}, "only_user": *only, "skip_user": *omit}
+		query := rebalance.Selection{Ephemerals: *owners, Observers: *observers, Only: *only, Omit: *omit}
 		var r result
 		err := r.survey(ctx, e, query)
 		if err != nil {
@@ -117,47 +102,49 @@ func New() *cobra.Command {
 // Suggest recommends the command on standard error if the spread is uneven. It prints nothing if the ensemble cannot be rebalanced.
 func Suggest(ctx context.Context, e *operate.Ensemble) {
 	var r result
-	if r.survey(ctx, e, nil) == nil && !r.Even {
+	if r.survey(ctx, e, rebalance.Selection{}) == nil && !r.Even {
 		text := "the clients are spread unevenly (" + r.spread() + "); to plan their moves, run troupe rebalance --dry-run"
 		fmt.Fprintln(e.Command.ErrOrStderr(), operate.Suggest(e.Command, text))
 	}
 }
 
 // survey updates the plan. It returns an error unless all members in the plan can take clients.
-func (r *result) survey(ctx context.Context, e *operate.Ensemble, query url.Values) error {
+func (r *result) survey(ctx context.Context, e *operate.Ensemble, query rebalance.Selection) error {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	return e.Call(ctx, func(p *adminport.Port) error {
-		var health probes.Plan
-		clear(r.Skipped)
-		if err := p.Get(ctx, "/rebalance", query, r); err != nil {
+		plan, err := p.Call(ctx, rebalance.Survey, query)
+		if err != nil {
 			return err
 		}
-		err := p.Get(ctx, "/restart", nil, &health)
+		r.Plan = *plan
+		health, err := p.Call(ctx, probes.GetPlan, adminport.None{})
+		if err != nil {
+			return err
+		}
 		for _, l := range r.Members {
 			i := slices.IndexFunc(health.Members, func(m probes.Planned) bool { return m.ID == l.Member && (!m.Ready || !m.InStep) })
 			if i >= 0 {
 				return fmt.Errorf("cannot rebalance with server %d: %s", l.Member, cmp.Or(health.Members[i].NotReady, health.Error, "it is lagging"))
 			}
 		}
-		return err
+		return nil
 	})
 }
 
 // move requests steps until no move is left. Ctrl-C lets the current step finish.
-func (r *result) move(interrupt context.Context, e *operate.Ensemble, query url.Values, rate int) error {
-	ctx, counted := context.WithoutCancel(interrupt), maps.Clone(query)
-	counted.Set("count", fmt.Sprint(rate))
+func (r *result) move(interrupt context.Context, e *operate.Ensemble, query rebalance.Selection, rate int) error {
+	ctx := context.WithoutCancel(interrupt)
 	for futile, fewest := 0, r.Moves; r.Moves > 0 && futile < maxFutile; {
 		if interrupt.Err() != nil {
 			return operate.Interrupted
 		}
-		var step result
-		if err := step.request(ctx, e, counted); err != nil {
+		step, err := requestStep(ctx, e, rebalance.Request{Count: rate, Selection: query})
+		if err != nil {
 			return err
 		}
 		moved, returned := r.Moved+step.Moved, r.Returned+step.Returned
-		err := r.survey(ctx, e, query)
+		err = r.survey(ctx, e, query)
 		r.Moved, r.Returned, r.Missing = moved, returned, step.Missing
 		if len(r.Missing) > 0 {
 			return fmt.Errorf("stopped, because these sessions have not reconnected and may have expired: %s", strings.Join(r.Missing, ", "))
@@ -175,15 +162,15 @@ func (r *result) move(interrupt context.Context, e *operate.Ensemble, query url.
 	return nil
 }
 
-// request makes the leader take one step.
-func (r *result) request(ctx context.Context, e *operate.Ensemble, query url.Values) error {
+// requestStep makes the leader take one step.
+func requestStep(ctx context.Context, e *operate.Ensemble, q rebalance.Request) (*rebalance.Plan, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	err := e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/rebalance", query, r) })
+	step, err := e.Send(ctx, rebalance.Move, q)
 	if err != nil && !errors.As(err, new(*adminport.Error)) {
-		return fmt.Errorf("no response from %w; check troupe status, and then run the command again", err)
+		return nil, fmt.Errorf("no response from %w; check troupe status, and then run the command again", err)
 	}
-	return err
+	return step, err
 }
 
 // spread returns the numbers of clients, as in 97/53/0.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -101,12 +100,8 @@ func (c *command) running(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("recover: %w; if all servers are stopped, specify their data directories: troupe recover --data-dir DIR", err)
 	}
-	query := url.Values{}
-	if c.loss != "" {
-		query.Set("accept_loss", c.loss)
-	}
-	var r recovery.Report
-	if err := port.Get(ctx, "/recovery", query, &r); err != nil {
+	r, err := port.Call(ctx, recovery.GetReport, recovery.Consent{AcceptedLoss: c.loss})
+	if err != nil {
 		return err
 	}
 	var book recovery.AddressBook
@@ -124,9 +119,8 @@ func (c *command) running(ctx context.Context) error {
 	if err != nil || !agreed {
 		return err
 	}
-	query.Set("agreed", r.Fingerprint())
-	var announced recovery.Report
-	if err := port.Post(ctx, "/recovery", query, &announced); err != nil {
+	announced, err := port.Call(ctx, recovery.Recover, recovery.Consent{Agreed: r.Fingerprint(), AcceptedLoss: c.loss})
+	if err != nil {
 		return err
 	}
 	return c.await(ctx, port, &announced)
@@ -207,8 +201,7 @@ func (c *command) await(ctx context.Context, port *adminport.Port, announced *re
 	ticker := time.NewTicker(leaderPollInterval)
 	defer ticker.Stop()
 	for pending := "the survivor is not responding"; ; {
-		var r recovery.Report
-		if err := port.Get(ctx, "/recovery", nil, &r); err == nil {
+		if r, err := port.Call(ctx, recovery.GetReport, recovery.Consent{}); err == nil {
 			if len(r.SecondLeaders) > 0 {
 				return fmt.Errorf("the ensemble is recovered, but server %d at %s serves clients under a second leader: stop it now",
 					r.SecondLeaders[0].Server, r.SecondLeaders[0].Address)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/url"
 	"strconv"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
@@ -19,8 +18,8 @@ import (
 type ensemble struct{ operate.Ensemble }
 
 func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
-	plan := &probes.Plan{}
-	if err := e.Call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/restart", nil, plan) }); err != nil {
+	plan, err := e.Send(ctx, probes.GetPlan, adminport.None{})
+	if err != nil {
 		return nil, err
 	}
 	if len(plan.Members) == 0 {
@@ -43,13 +42,13 @@ func clientAddress(m probes.Planned) string {
 }
 
 func (e *ensemble) restart(ctx context.Context, id messages.ServerID, force bool) error {
-	query := url.Values{"member": {strconv.Itoa(int(id))}, "force": {strconv.FormatBool(force)}}
-	return e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/restart", query, nil) })
+	_, err := e.Send(ctx, probes.RestartMember, probes.RestartRequest{Member: strconv.Itoa(int(id)), Force: force})
+	return err
 }
 
 func (e *ensemble) moveLeader(ctx context.Context, to messages.ServerID) error {
-	query := url.Values{"to": {strconv.Itoa(int(to))}}
-	return e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", query, nil) })
+	_, err := e.Send(ctx, probes.TransferLeadership, probes.TransferRequest{To: &to})
+	return err
 }
 
 func (e *ensemble) stages(ctx context.Context, id messages.ServerID) []status.Stage {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"slices"
 	"strconv"
 	"sync"
@@ -65,9 +64,7 @@ func (c *command) fetchActors(ctx context.Context, member string) (*status.Actor
 	if err != nil {
 		return nil, err
 	}
-	a := &status.Actors{}
-	err = port.Get(ctx, "/actors", url.Values{"member": {cmp.Or(member, "self")}}, a)
-	return a, err
+	return port.Call(ctx, status.GetActors, status.ActorsRequest{Member: cmp.Or(member, "self")})
 }
 
 // actorsOrProblem is like fetchActors, but returns an error as the Problem.

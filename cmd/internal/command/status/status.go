@@ -147,8 +147,7 @@ func report(ctx context.Context, o adminport.Options) (*status.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &status.Report{}
-	return r, port.Get(ctx, "/status", nil, r)
+	return port.Call(ctx, status.GetReport, adminport.None{})
 }
 
 // next adds the flags that select the ensemble and log in to a suggested troupe command.

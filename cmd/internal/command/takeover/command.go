@@ -1,11 +1,11 @@
 package takeover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -179,12 +179,11 @@ func (c *command) checkStandalone(ctx context.Context, out io.Writer) (bool, err
 type followers struct{ operate.Ensemble }
 
 func (f *followers) report(ctx context.Context) (*takeover.Report, error) {
-	r := &takeover.Report{}
-	return r, f.Call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/takeover", nil, r) })
+	r, err := f.Send(ctx, takeover.GetReport, adminport.None{})
+	return cmp.Or(r, &takeover.Report{}), err
 }
 
 func (f *followers) step(ctx context.Context, step string, at takeover.Zxid) (*takeover.Report, error) {
-	r := &takeover.Report{}
-	query := url.Values{takeover.ParameterStep: {step}, takeover.ParameterZxid: {at.String()}}
-	return r, f.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/takeover", query, r) })
+	r, err := f.Send(ctx, takeover.RunStep, takeover.StepRequest{Step: step, Zxid: at.String()})
+	return cmp.Or(r, &takeover.Report{}), err
 }

@@ -1,18 +1,13 @@
 package user
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"net/http"
-	"net/url"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -20,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
+	stored "github.com/troupekeeper/troupe/server/feature/users"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
@@ -124,15 +120,10 @@ func (s *subtreeCommand) send(dryRun bool) (line users.SubtreeProgress, err erro
 			return line, err
 		}
 	}
-	body, err := json.Marshal(s.change)
-	if err != nil {
-		return line, err
-	}
-	query := url.Values{"dry_run": {strconv.FormatBool(dryRun)}}
-	response, err := s.port.Do(ctx, http.MethodPost, "/users/subtrees", query, bytes.NewReader(body))
+	lines, err := s.port.Stream(ctx, stored.ApplySubtrees, stored.SubtreeRequest{SubtreeChange: s.change, DryRun: dryRun}, nil)
 	if err == nil {
-		defer response.Body.Close()
-		line, err = s.follow(response.Body)
+		defer lines.Close()
+		line, err = s.follow(lines)
 	}
 	if err != nil && ctx.Err() != nil {
 		fmt.Fprintln(s.cmd.ErrOrStderr(), "interrupted; repeat the command to finish the change")
@@ -141,9 +132,10 @@ func (s *subtreeCommand) send(dryRun bool) (line users.SubtreeProgress, err erro
 	return line, err
 }
 
-func (s *subtreeCommand) follow(response io.Reader) (line users.SubtreeProgress, err error) {
-	for lines := json.NewDecoder(response); ; {
-		switch err := lines.Decode(&line); {
+func (s *subtreeCommand) follow(lines *adminport.Lines[users.SubtreeProgress]) (users.SubtreeProgress, error) {
+	for {
+		line, err := lines.Next()
+		switch {
 		case err != nil:
 			return line, fmt.Errorf("the response of %s is incomplete: %w; repeat the command to finish the change", s.port, err)
 		case line.Error != "":

@@ -3,7 +3,6 @@ package user
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/messages/textfile"
+	stored "github.com/troupekeeper/troupe/server/feature/users"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
@@ -46,7 +46,7 @@ func newList() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the users and their subtrees", Example: "  troupe user list --json", Args: cobra.NoArgs}
 	f := operate.Add(c, false)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		report, err := request(cmd, f, http.MethodGet, nil)
+		report, err := request(cmd, f, stored.List, adminport.None{})
 		if err != nil {
 			return err
 		}
@@ -101,11 +101,7 @@ func newChange(action, short, done string) *cobra.Command {
 		if err := addPassword(cmd, &change, stdin); err != nil {
 			return err
 		}
-		body, err := json.Marshal(change) //nolint:gosec // the password is a hash
-		if err != nil {
-			return err
-		}
-		report, err := request(cmd, f, http.MethodPost, bytes.NewReader(body))
+		report, err := request(cmd, f, stored.Apply, change)
 		if err != nil {
 			return err
 		}
@@ -171,20 +167,16 @@ func readPassword(cmd *cobra.Command, name string, stdin bool) (string, error) {
 	return first, err
 }
 
-func request(cmd *cobra.Command, f *operate.Flags, method string, body io.Reader) (report users.Report, err error) {
+func request[Q any](cmd *cobra.Command, f *operate.Flags, route adminport.Endpoint[Q, users.Report], q Q) (report users.Report, err error) {
 	ctx, stop := operate.Context(cmd)
 	defer stop()
 	port, err := f.Port(ctx, cmd)
 	if err != nil {
 		return report, err
 	}
-	response, err := port.Do(ctx, method, "/users", nil, body)
+	report, err = port.Call(ctx, route, q)
 	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusNotFound {
 		return report, fmt.Errorf("%s does not support stored users: it has a custom sasl scheme, or is not Troupe", port)
 	}
-	if err != nil {
-		return report, err
-	}
-	defer response.Body.Close()
-	return report, json.NewDecoder(response.Body).Decode(&report)
+	return report, err
 }
