@@ -1,10 +1,7 @@
-// Package server puts a server together: it opens ports and data folder, builds persistence, actors and (in an ensemble) the
-// quorum peer in the order in which requests flow, and stops them in reverse.
+// Package server assembles a server: it opens the ports and the data directory, and starts the features, the pipeline and, in an ensemble,
+// the quorum peer. Main is a complete program, Embed runs servers inside another program, and New accepts every part that a test or a
+// program may want to replace.
 //
-// What comes in: a configuration (package config), connections and signals. What goes out: replies to clients, answers to
-// operators (package admin), log lines. Main is a whole program around a server; Embed runs servers inside of another program;
-// New takes every part that a test or a program may want to replace.
-//
-// What must always hold: every other layer gets typed options and knows no key of zoo.cfg. When a server can't go on, it says
-// nothing more to clients: what is on disk is found out by the next start.
+// Every other layer receives typed options and knows no key of zoo.cfg. A server that cannot continue sends nothing more to its clients,
+// because only the next start can determine what is on disk.
 package server

@@ -55,4 +55,16 @@
 // [NewFrameProxy] lets a test change or drop single frames. A [Wire] is a client that sends only the test's own frames.
 //
 // [Member.Freeze] and [Member.CutOff] combine these faults into the failure of a machine, and its return.
+//
+// # Separate hosts and power failures
+//
+// With separate hosts, each process has its own network and mount namespace, owned by one thread of the test's process, and a TUN device
+// whose packets that process forwards. This needs no iptables, bridges, ip command or netem, which minimal systems lack, but passes every
+// packet through user space. A small disk is a mount that only one server sees. Namespaces, mounts and servers disappear with the test's
+// process, even after SIGKILL.
+//
+// For power failures, each data directory is an ext4 image on a loop device. CutPower sends SIGKILL, shuts the file system down without
+// flushing its journal, and mounts it again, so the binary and its system calls are the real ones. Any fsync commits ext4's whole journal,
+// so a missing fsync of a directory can go unnoticed, and no sector is torn. The disk in memory, in server/tests/kill and the simulation,
+// covers both.
 package servertest

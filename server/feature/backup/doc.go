@@ -1,13 +1,13 @@
-// Package backup creates backups of a running ensemble. The leader creates the backup, and any member can relay it. The leader takes a
-// snapshot at one exact zxid, just like its periodic snapshots and without blocking clients, and sends the file after a header that
-// describes its contents. Package persistence/backup defines the file format.
+// Package backup creates backups of a running ensemble, on request and on a schedule. It also archives the log, verifies and repairs the
+// backup directory, and records the server's timelines. The leader takes a snapshot at one exact zxid, without blocking clients, and any
+// member can relay the file. Package persistence/backup defines its format.
 //
-// The leader first confirms its leadership with a quorum, so that a backup contains every write that was acknowledged before the backup
-// started. The only exception is TakeIncomplete, which marks its backup as possibly incomplete.
+// A backup contains every write that was acknowledged before it started. The leader confirms its leadership with a heartbeat round, as for
+// a sync, and waits until the tree has applied everything that was committed by then. The round uses no session, because opening one is a
+// write. Without a quorum, a backup is taken only on explicit request, and TakeIncomplete marks it as possibly incomplete.
 //
-// The confirmation is a heartbeat round, as for a sync (zab.ConfirmLeadership), and the snapshot waits until the tree has applied
-// everything that was committed at that point. The round uses no session, because opening a session is a write. Without a quorum, a backup
-// is taken only on explicit request.
-//
-// The package also saves backups on a schedule, verifies and repairs the backup directory, and records the server's timelines.
+// Once per term, the leader reads each file that a restore of the newest state needs, at verifyBytesPerSecond. That is a task of its own,
+// because a hung share must not stop the verification of the data directory. When a server stops, it archives the rest of its log. A
+// follower leaves that to its leader, unless it has led recently. A member without a leader uses the last zxid that it knew to be
+// committed.
 package backup

@@ -1,4 +1,6 @@
-// Package trace serves the route /trace: the live requests of all members, and optionally each actor's steps for them.
+// Package trace serves the route /trace: the live requests of all members, and optionally each actor's steps for them. It also defines the
+// Event and the Filter that `troupe trace` and the console use. A saved trace is a stream of msgpack maps with the events' JSON names as
+// keys.
 //
 // The member that serves the route calls every member, itself included, and polls it over that call (collector.go). While a member has
 // such a call (recorder.go), its connections report their requests and replies (follower.go), and those that match wait for the next poll.

@@ -23,7 +23,11 @@
 // TestLockSafety checks the Go client's locks, queue, discovery and watched values instead of the servers, with contenders in processes of
 // their own. It runs only with the flag -lock-rounds, on either target; see server/tests/locktest.
 //
-// A failure reports the violations, the seed and the faults so far. No server outlives the test process.
+// A failure reports the violations, the seed and the faults so far. No server outlives the test process. Outages are measured by writers
+// with fixed intervals and no backoff, so that the result reflects the servers and not the client.
+//
+// Both targets run with the same zoo.cfg, which checks the tests' assumptions about the protocol against the original. Guarantees that
+// ZooKeeper lacks are enforced only against Troupe (strict in target_test.go).
 //
 // The servers come from server/servertest. Network faults and small disks need its separate hosts, and are omitted without Linux and root.
 // So are power failures, which discard unsynced data and also need mkfs.ext4. ZooKeeper gets none, because it does not sync all its files.

@@ -15,4 +15,8 @@
 //     the exact items that it has deleted and the exact order of its values.
 //   - A list must include a provider only while a lease proves that the servers cannot have expired its session.
 //   - Anything that a recipe learns after a delay, such as a deletion or a new ACL, is awaited and not timed.
+//
+// A fault lasts until other contenders have acquired the holder's lock, because a fault at a random time rarely produces that situation.
+// Each guarded write creates a sequential node, so the final tree shows the order of all applied writes, including those whose replies were
+// lost. The checks of the queue excuse only the items that the operator has deleted.
 package locktest

@@ -6,4 +6,7 @@
 // when the test calls it to.
 //
 // The model notices lost state only in replies, so a test must read the tree after the last fault.
+//
+// The logs give the order of the transactions, so no search for a linearization is needed. They are read continually, because the servers
+// purge them as usual. The change feed would be simpler to read, but ZooKeeper has none, and it would depend on a running member.
 package modeltest

@@ -1,2 +1,2 @@
-// Package subtree tests package subtree against running servers.
+// Package subtree tests server/tool/subtree against running servers.
 package subtree

@@ -1,4 +1,3 @@
-// Package adminport defines the names that servers and HTTP clients share for operator requests over the client port.
 package adminport
 
 import "context"

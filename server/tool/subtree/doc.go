@@ -5,5 +5,6 @@
 // change at a destination, and Apply makes exactly those changes. Nodes that other clients have changed in between are left alone and
 // reported.
 //
-// Ephemeral nodes belong to sessions. They are counted but never recreated.
+// Ephemeral nodes belong to sessions. They are counted but never recreated. QueryWords has the search criteria that the shell and the
+// console share.
 package subtree
