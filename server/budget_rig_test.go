@@ -122,7 +122,7 @@ func (r *rig) WriteLevel(level zerolog.Level, line []byte) (int, error) {
 
 // withoutPeriodicTasks disables the actors that wait for other members, which would block the only goroutine.
 func withoutPeriodicTasks(_ string, inner actor.Actor) actor.Actor {
-	if reflect.TypeOf(inner).String() == "periodic.worker" {
+	if reflect.TypeOf(inner).String() == "feature.worker" {
 		return actor.ReceiveFunc(func(actor.Context) {})
 	}
 	return inner
