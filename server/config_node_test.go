@@ -11,7 +11,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 func TestMemberListForZooKeepersClients(t *testing.T) {
@@ -31,7 +30,8 @@ func TestMemberListForZooKeepersClients(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, port := servertest.Context(t), freeport.ForTest(t, 1)[0]
+			ctx := servertest.Context(t)
+			port := servertest.FreePorts(t, 1)[0]
 			store := certtest.New(t, "clients").Store(certtest.Named("server", "127.0.0.1"))
 			e := servertest.New(t, servertest.Options{Keys: servertest.Keys(
 				"standaloneEnabled=false", "reconfigEnabled=true", "skipACL=yes", "initLimit=50", "syncLimit=50", "myid=1",
@@ -84,7 +84,8 @@ func TestMemberListForZooKeepersClients(t *testing.T) {
 
 func TestMemberListSentToLeaderWithoutTLS(t *testing.T) {
 	t.Parallel()
-	ctx, port := servertest.Context(t), freeport.ForTest(t, 1)[0]
+	ctx := servertest.Context(t)
+	port := servertest.FreePorts(t, 1)[0]
 	store := certtest.New(t, "clients").Store(certtest.Named("server", "127.0.0.1"))
 	e := servertest.New(t, servertest.Options{Voters: 2, Observers: 1, Keys: servertest.Keys("reconfigEnabled=true", "skipACL=yes")})
 	observer := e.Members[2]

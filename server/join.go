@@ -26,6 +26,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature/join"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // Join finds the ensemble for a configuration that has the "join" setting, and returns the options to pass to New. It blocks until the
@@ -327,9 +328,7 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 			return name, nil
 		}
 		waitLog.Say(&log, time.Since(s.started).Milliseconds(), "this server's own host name does not resolve yet: "+err.Error())
-		select {
-		case <-time.After(resolveInterval):
-		case <-ctx.Done():
+		if sleep.For(ctx, resolveInterval) != nil {
 			return "", fmt.Errorf("resolve this server's own host name: %w", err)
 		}
 	}

@@ -104,7 +104,6 @@ func (f *flags) bindTime(c *cobra.Command) {
 
 // runAll runs scenarios one after the other and reports on them together.
 func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
-	c.SilenceUsage = true
 	ctx, stop := interruptible(c)
 	defer stop()
 	if err := f.check(c, scenarios...); err != nil {

@@ -68,7 +68,6 @@ The raw results, the table, an HTML report, a PNG image and the server logs go t
 To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		c.SilenceUsage = true
 		if c.Flags().Changed("from") {
 			return f.printSaved(c)
 		}

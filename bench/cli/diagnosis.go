@@ -45,7 +45,7 @@ func (f *flags) watch(ctx context.Context) *bottleneck.Watcher {
 	if f.goal != "" && f.cfg.Warmup >= bottleneck.MinRun { // the steps of a search have their bottlenecks, however short they are
 		w.Delay = 0
 	}
-	if bottleneck.Denied(err) {
+	if adminport.Denied(err) {
 		w.Missing = bottleneck.NeedsRole
 	}
 	w.Ports = ports

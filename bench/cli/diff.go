@@ -58,7 +58,6 @@ was interrupted, has a higher error rate or lacks metrics, or if the loads diffe
 }
 
 func (f *flags) diff(c *cobra.Command, files []string) error {
-	c.SilenceUsage = true
 	tolerance, err := toleranceOf(c)
 	if err := errors.Join(err, f.checkResultFiles(c), f.checkNotInput(files)); err != nil {
 		return wrongUse(err)

@@ -28,7 +28,6 @@ The run fails if a session is lost, or if a reply shows that a write was lost, r
 		Example: "  troupe bench failover -s 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 -d 2m --html failover.html",
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		c.SilenceUsage = true
 		ctx, stop := interruptible(c)
 		defer stop()
 		if err := f.check(c); err != nil {

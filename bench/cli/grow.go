@@ -36,10 +36,7 @@ other curves run only if their flags are given, and there is no time limit unles
   troupe bench grow --only troupe --connections 10000 --znodes 10000000 --children 1000000 --watches 1000000 --servers 7
   troupe bench grow --only troupe --large 50000000`,
 	}
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		c.SilenceUsage = true
-		return f.run(c)
-	}
+	c.RunE = func(c *cobra.Command, _ []string) error { return f.run(c) }
 	set := c.Flags()
 	for _, curve := range grow.Curves() {
 		f.largest[curve.Name] = set.Int(curve.Name, curve.Usual, "maximum number of "+curve.Title)

@@ -140,7 +140,6 @@ those of runs that were killed or are still running. All other znodes remain.`,
 }
 
 func (f *flags) clean(c *cobra.Command) error {
-	c.SilenceUsage = true
 	ctx, stop := interruptible(c)
 	defer stop()
 	if err := f.check(c); err != nil {

@@ -39,7 +39,6 @@ or if one of the runs failed, for example with errors, a missed rate or a missed
 }
 
 func (f *flags) merge(c *cobra.Command, names []string) error {
-	c.SilenceUsage = true
 	if err := errors.Join(f.checkResultFiles(c), f.checkNotInput(names)); err != nil {
 		return wrongUse(err)
 	}

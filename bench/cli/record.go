@@ -84,7 +84,6 @@ func serversOf(name string) (string, error) {
 }
 
 func (f *recordFlags) run(c *cobra.Command, name string) error {
-	c.SilenceUsage = true
 	if err := requireTarget(c, f.servers); err != nil {
 		return err
 	}

@@ -93,7 +93,6 @@ func (f *replayFlags) config(c *cobra.Command) (cfg replay.Config, err error) {
 }
 
 func (f *replayFlags) run(c *cobra.Command, name string) error {
-	c.SilenceUsage = true
 	cfg, err := f.config(c)
 	if err != nil {
 		return err

@@ -65,7 +65,6 @@ Bundled workloads:
 }
 
 func (f *runFlags) run(c *cobra.Command, args []string) error {
-	c.SilenceUsage = true
 	switch {
 	case f.list && (len(args) > 0 || f.print || f.check), f.print && (f.check || f.scale != 1 || f.cfg.Rate != 0 || f.cfg.Duration != 0):
 		return wrongUse(errors.New("--list takes no workload, and --print cannot be combined with --check, --scale, --rate or --duration"))

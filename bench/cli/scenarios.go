@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/internal/baseline"
+	"github.com/troupekeeper/troupe/bench/internal/diff"
 	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
@@ -207,14 +208,6 @@ func echoCommand() *cobra.Command {
 	return c
 }
 
-// startup is the result of the start scenario.
-type startup struct {
-	Command      []string `json:"command"`
-	Key          string   `json:"key"`
-	SecondsFirst float64  `json:"seconds_to_first_read"`
-	RSSBytes     int64    `json:"rss_bytes"` // 0 if unknown
-}
-
 func startCommand() *cobra.Command {
 	f := &flags{}
 	var key uint32
@@ -225,7 +218,6 @@ func startCommand() *cobra.Command {
 		Example: "  troupe bench start --keys 1000000 --key 999999 -- troupe serve zoo.cfg", Args: cobra.MinimumNArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, argv []string) error {
-		c.SilenceUsage = true
 		ctx, stop := interruptible(c)
 		defer stop()
 		if err := f.connect(c); err != nil {
@@ -239,7 +231,7 @@ func startCommand() *cobra.Command {
 			return err
 		}
 		if f.json != "-" {
-			line := fmt.Sprintf("first read of %s after %.2f s", s.Key, s.SecondsFirst)
+			line := fmt.Sprintf("first read of %s after %.2f s", s.Key, s.Seconds)
 			if s.RSSBytes > 0 {
 				line += ", server memory " + text.FormatSize(s.RSSBytes)
 			}
@@ -258,7 +250,9 @@ func startCommand() *cobra.Command {
 }
 
 // timeStart starts the server, waits for the first read and stops it again.
-func timeStart(ctx context.Context, cfg load.Config, key uint32, limit time.Duration, argv []string, logPath string) (*startup, error) {
+func timeStart(
+	ctx context.Context, cfg load.Config, key uint32, limit time.Duration, argv []string, logPath string,
+) (*diff.Startup, error) {
 	p, took, err := subject.TimeStart(ctx, cfg, key, limit, argv, "", logPath)
 	if err != nil {
 		return nil, err
@@ -267,7 +261,7 @@ func timeStart(ctx context.Context, cfg load.Config, key uint32, limit time.Dura
 	if err := p.Stop(); err != nil {
 		return nil, err
 	}
-	return &startup{
-		Command: argv, Key: cfg.Keys.Path(key), SecondsFirst: float64(took) / second, RSSBytes: used.RSSBytes,
+	return &diff.Startup{
+		Command: argv, Key: cfg.Keys.Path(key), Seconds: float64(took) / second, RSSBytes: used.RSSBytes,
 	}, nil
 }

@@ -45,7 +45,6 @@ the leader are polled. Each server times its own part with its own clock.`,
 }
 
 func (f *flags) runLatency(c *cobra.Command) error {
-	c.SilenceUsage = true
 	ctx, stop := interruptible(c)
 	defer stop()
 	if err := f.check(c); err != nil {

@@ -62,7 +62,7 @@ func (a *Access) logIn(conn net.Conn, address string, timeout time.Duration) err
 		if _, err := conn.Write(jute.EndFrame(b, start)); err != nil {
 			return err
 		}
-		body, err := wire.ReadFrame(conn, nil)
+		body, err := wire.ReadFrame(conn)
 		if err != nil {
 			return fmt.Errorf("read the reply to the %s credentials: %w", credential.Scheme, err)
 		}
@@ -73,13 +73,8 @@ func (a *Access) logIn(conn net.Conn, address string, timeout time.Duration) err
 	return nil
 }
 
-// Greet performs the TLS handshake on a new connection, opens a session and authenticates. The caller must use the returned connection
-// instead of conn. On error the connection is closed.
-func (a *Access) Greet(conn net.Conn, address string, timeoutMS int32, timeout time.Duration) (net.Conn, wire.ConnectResponse, error) {
-	return a.Resume(conn, address, timeoutMS, timeout, 0, wire.ConnectResponse{})
-}
-
-// Resume is like Greet, but resumes a session that has seen the given zxid. The zero session opens a new one.
+// Resume performs the TLS handshake on a new connection, resumes a session that has seen the given zxid, and authenticates. The zero
+// session opens a new one. The caller must use the returned connection.
 func (a *Access) Resume(conn net.Conn, address string, timeoutMS int32, timeout time.Duration, zxid int64, session wire.ConnectResponse,
 ) (net.Conn, wire.ConnectResponse, error) {
 	c := &Client{Access: *a, SessionTimeout: time.Duration(timeoutMS) * time.Millisecond, zxid: zxid, session: session}

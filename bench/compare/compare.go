@@ -322,7 +322,7 @@ func (c *comparer) run(ctx context.Context, cfg load.Config, scenario load.Scena
 // layout says how many servers a subject has, and where.
 func (c *comparer) layout() subject.Layout {
 	return subject.Layout{
-		Servers: max(1, c.cfg.Ensemble), Observers: c.cfg.Observers, Dir: c.cfg.Dir, LogDir: c.cfg.LogDir, TLS: c.cfg.TLS,
+		Servers: max(1, c.cfg.Ensemble), Dir: c.cfg.Dir, LogDir: c.cfg.LogDir, TLS: c.cfg.TLS,
 		RoundTrip: c.cfg.RoundTrip,
 	}
 }

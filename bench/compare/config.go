@@ -30,8 +30,6 @@ type Config struct {
 	FillKeys int
 	// Ensemble is the number of servers per subject; 0 and 1 mean standalone. An ensemble is filled only to measure creates.
 	Ensemble int
-	// Observers is the number of non-voting servers added to the ensemble.
-	Observers int
 	// RoundTrip is added to the round trip between any two members of an ensemble. Unless it is zero, the steps of a session are timed too.
 	RoundTrip time.Duration
 	// Watchers is the number of sessions that watch one key. Kills is the number of times per round that an ensemble's leader is killed.
@@ -91,8 +89,6 @@ func (c Config) Validate() error {
 		return fmt.Errorf("invalid number of keys to fill %d: must be 0 to %d", c.FillKeys, keyspace.KeysMax)
 	case c.Ensemble < 0 || c.Ensemble == 2 || c.Ensemble > subject.EnsembleMax:
 		return fmt.Errorf("invalid ensemble size %d: must be 3 to %d, or 0 for standalone", c.Ensemble, subject.EnsembleMax)
-	case c.Observers < 0 || c.Observers > subject.EnsembleMax || c.Observers > 0 && c.Ensemble < 3:
-		return fmt.Errorf("invalid number of observers %d: must be 0 to %d, and observers require an ensemble", c.Observers, subject.EnsembleMax)
 	case c.RoundTrip != 0 && (c.RoundTrip < minRoundTrip || c.RoundTrip > maxRoundTrip):
 		return fmt.Errorf("invalid round trip %v: must be %v to %v, or 0 for no delay", c.RoundTrip, minRoundTrip, maxRoundTrip)
 	case c.RoundTrip != 0 && c.Ensemble < 3:

@@ -285,7 +285,7 @@ func (s *session) call(xid int32, op wire.Op) error {
 	if _, err := s.conn.Write(wire.EndFrame(wire.BeginFrame(nil, xid, op))); err != nil {
 		return err
 	}
-	_, err := wire.ReadFrame(s.conn, nil)
+	_, err := wire.ReadFrame(s.conn)
 	return err
 }
 

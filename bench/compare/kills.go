@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/machine"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // This file kills or freezes an ensemble's leader repeatedly, and records what the clients notice.
@@ -147,10 +148,8 @@ func (c *comparer) failLeaders(ctx context.Context, f leaderFailure, servers *su
 // kill lets the clients write for a moment, and measures one failure of the leader. It then restarts the member and returns its clients
 // to it, so that every failure finds the same number of clients on each member.
 func (s *killSeries) kill(ctx context.Context, round int) error {
-	select {
-	case <-time.After(outageCalm):
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := sleep.For(ctx, outageCalm); err != nil {
+		return err
 	}
 	if err := s.outage.Rebalance(ctx, outageLimit); err != nil {
 		return err

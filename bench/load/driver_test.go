@@ -99,7 +99,8 @@ func TestSteadyScenariosAnswerCleanly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, scenario := range []load.Scenario{scenario.Read(), scenario.Write(), mixed, scenario.CreateDelete(), scenario.Churn()} {
+	create := scenario.CreateDeleteOf(wire.Persistent)
+	for _, scenario := range []load.Scenario{scenario.Read(), scenario.Write(), mixed, create, scenario.Churn()} {
 		t.Run(scenario.Name, func(t *testing.T) {
 			t.Parallel()
 			f := benchtest.StartFake(t, nil)
@@ -261,7 +262,7 @@ func TestUnansweredRequestsAreLost(t *testing.T) {
 	// The server reads everything and says nothing after the handshake.
 	l := benchtest.EachClient(t, func(c net.Conn) {
 		for first := true; ; first = false {
-			if _, err := wire.ReadFrame(c, nil); err != nil {
+			if _, err := wire.ReadFrame(c); err != nil {
 				return
 			}
 			if first {
@@ -306,7 +307,7 @@ func TestConfigErrorsNameTheRange(t *testing.T) {
 	}
 	cfg := load.DefaultConfig()
 	cfg.Keys.Count = 10
-	_, err := load.Run(context.Background(), cfg, scenario.CreateDelete())
+	_, err := load.Run(context.Background(), cfg, scenario.CreateDeleteOf(wire.Persistent))
 	if err == nil || !strings.Contains(err.Error(), "must be at least 2 x sessions x window (16)") {
 		t.Errorf("too few keys for create: %v", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/benchtest"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
+	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -25,7 +26,7 @@ func TestAServerKilledMidwayIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, scenario := range []load.Scenario{
-		scenario.Read(), mixed, scenario.Fill(), scenario.CreateDelete(), scenario.Churn(), scenario.Idle(), scenario.Storm(),
+		scenario.Read(), mixed, scenario.Fill(), scenario.CreateDeleteOf(wire.Persistent), scenario.Churn(), scenario.Idle(), scenario.Storm(),
 	} {
 		t.Run(scenario.Name, func(t *testing.T) {
 			t.Parallel()

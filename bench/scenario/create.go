@@ -13,10 +13,7 @@ import (
 
 // Nodes that come and go, of every kind.
 
-// CreateDelete creates keys and deletes each when its creation was answered.
-func CreateDelete() load.Scenario { return CreateDeleteOf(wire.Persistent) }
-
-// CreateDeleteOf does so with nodes of a kind. The number that a sequential one
+// CreateDeleteOf creates keys of a kind, and deletes each when its creation was answered. The number that a sequential one
 // got must be higher than the session's last one below the same parent.
 func CreateDeleteOf(kind wire.CreateKind) load.Scenario {
 	return load.Scenario{

@@ -91,11 +91,12 @@ func TestNodesWithFamiliarNamesSurvive(t *testing.T) {
 			a.create("", "/app", "/app/0000", "/app/barrier")
 			a.create(c.data, "/app/numbered", "/app/numbered/00000001-0000000001", "/app/0000/00000077", "/app/queue",
 				"/app/queue/item-0000000000", "/app/lock", "/app/lock/lock-0000000000")
-			for _, s := range []load.Scenario{Fill(), CreateDelete(), CreateDeleteOf(wire.Sequential), Write(), Lock(), Queue(), Barrier()} {
+			create := CreateDeleteOf(wire.Persistent)
+			for _, s := range []load.Scenario{Fill(), create, CreateDeleteOf(wire.Sequential), Write(), Lock(), Queue(), Barrier()} {
 				runRequests(t, a.cfg, s, 30)
 			}
 			a.cfg.Keys.Count = 100
-			for _, err := range []error{Prepare(t.Context(), a.cfg), CreateDelete().Prepare(t.Context(), a.cfg), RemoveKeys(t.Context(), a.cfg)} {
+			for _, err := range []error{Prepare(t.Context(), a.cfg), create.Prepare(t.Context(), a.cfg), RemoveKeys(t.Context(), a.cfg)} {
 				if !errors.Is(err, owned.ErrForeign) {
 					t.Errorf("with a foreign node in the place of a key: %v", err)
 				}

@@ -49,15 +49,6 @@ func RemoveKeys(ctx context.Context, cfg load.Config) error {
 	return withConn(cfg, "clean", func(c *owned.Conn) error { return c.RemoveKeys(ctx, cfg.Keys) })
 }
 
-// Clean deletes everything that benchmarks have created below the keyspace's root, regardless of the number of keys. It deletes the root
-// and its ancestors only if a benchmark has created them. Other nodes remain, which is not an error.
-func Clean(ctx context.Context, cfg load.Config) error {
-	return withConn(cfg, "clean", func(c *owned.Conn) error {
-		_, err := c.Remove(ctx, cfg.Keys.Root)
-		return err
-	})
-}
-
 // withConn lends a connection that reports its progress as the named step.
 func withConn(cfg load.Config, step string, use func(*owned.Conn) error) error {
 	if err := cfg.Validate(); err != nil {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/bench/internal/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/owned"
+	"github.com/troupekeeper/troupe/bench/load"
 )
 
 func TestCleanRemovesEverything(t *testing.T) {
@@ -22,4 +24,13 @@ func TestCleanRemovesEverything(t *testing.T) {
 	if got := f.Paths("/"); got != 0 {
 		t.Errorf("%d nodes left", got)
 	}
+}
+
+// Clean deletes everything that benchmarks have created below the keyspace's root, regardless of the number of keys. It deletes the root
+// and its ancestors only if a benchmark has created them. Other nodes remain, which is not an error.
+func Clean(ctx context.Context, cfg load.Config) error {
+	return withConn(cfg, "clean", func(c *owned.Conn) error {
+		_, err := c.Remove(ctx, cfg.Keys.Root)
+		return err
+	})
 }

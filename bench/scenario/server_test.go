@@ -75,7 +75,7 @@ func TestScenariosOnAServer(t *testing.T) {
 		want     wire.Op
 	}{
 		{Read(), wire.OpGet}, {Write(), wire.OpSet}, {multi, wire.OpMulti}, {List(), wire.OpChildren}, {ProdMix(), wire.OpGet},
-		{CreateDelete(), wire.OpCreate}, {CreateDeleteOf(wire.Sequential), wire.OpCreateSequential},
+		{CreateDeleteOf(wire.Persistent), wire.OpCreate}, {CreateDeleteOf(wire.Sequential), wire.OpCreateSequential},
 		{CreateDeleteOf(wire.Ephemeral), wire.OpCreate}, {CreateDeleteOf(wire.EphemeralSequential), wire.OpCreateSequential},
 		{Lock(), wire.OpHandOver}, {Queue(), wire.OpTake}, {Barrier(), wire.OpBarrier},
 	} {
@@ -135,7 +135,7 @@ func TestOpenLoop(t *testing.T) {
 	if took := time.Since(began); took < 199*time.Millisecond {
 		t.Errorf("200 requests at 1000/s took only %v", took)
 	}
-	if r := runRequests(t, cfg, CreateDelete(), 100); r.Of(wire.OpDelete).Count == 0 {
+	if r := runRequests(t, cfg, CreateDeleteOf(wire.Persistent), 100); r.Of(wire.OpDelete).Count == 0 {
 		t.Errorf("nothing was deleted: %+v", r.Latency)
 	}
 	if _, err := load.Run(context.Background(), cfg, Lock()); err == nil {

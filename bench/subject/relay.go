@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // A relay delays TCP connections as a long link would, and needs no privileges. Each direction keeps reading while earlier data waits, so
@@ -45,7 +47,7 @@ func StartRelay(address, target string, roundTrip time.Duration) (stop func(), e
 			if conn, err := listener.Accept(); err == nil {
 				running.Go(func() { relay(ctx, conn.(*net.TCPConn), target, roundTrip) })
 			} else {
-				pause(ctx, roundTrip) // The process may have run out of file descriptors.
+				_ = sleep.For(ctx, roundTrip) // The process may have run out of file descriptors.
 			}
 		}
 	})
@@ -56,17 +58,10 @@ func StartRelay(address, target string, roundTrip time.Duration) (stop func(), e
 	}, nil
 }
 
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-}
-
 // relay serves one connection. Go sets TCP_NODELAY on both sockets.
 func relay(ctx context.Context, near *net.TCPConn, target string, roundTrip time.Duration) {
 	defer near.Close()
-	pause(ctx, roundTrip) // TCP's handshake
+	_ = sleep.For(ctx, roundTrip) // TCP's handshake
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", target)
 	if err != nil {
 		_ = near.SetLinger(0)

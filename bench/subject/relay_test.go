@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/server/tool/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // connect returns both ends of a relayed connection.
@@ -47,7 +47,9 @@ func dialThrough(t testing.TB, target string, roundTrip time.Duration) (near *ne
 	return conn.(*net.TCPConn), stop
 }
 
-func freeAddress(t testing.TB) string { return "127.0.0.1:" + strconv.Itoa(freeport.ForTest(t, 1)[0]) }
+func freeAddress(t testing.TB) string {
+	return "127.0.0.1:" + strconv.Itoa(servertest.FreePorts(t, 1)[0])
+}
 
 func echo(conn *net.TCPConn) {
 	_, _ = io.Copy(conn, conn)

@@ -81,20 +81,17 @@ func ParseReplyHeader(body []byte) (ReplyHeader, []byte, error) {
 	return h, body[ReplyHeaderBytes:], nil
 }
 
-// ReadFrame reads one frame and returns its body, reusing buf if it is large enough.
-func ReadFrame(r io.Reader, buf []byte) ([]byte, error) {
+// ReadFrame reads one frame and returns its body.
+func ReadFrame(r io.Reader) ([]byte, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return buf[:0], err
+		return nil, err
 	}
 	length := int32(be.Uint32(head[:]))
 	if length < 0 || length > frameBytesMax {
-		return buf[:0], fmt.Errorf("invalid frame length %d: must be 0 to %d", length, frameBytesMax)
+		return nil, fmt.Errorf("invalid frame length %d: must be 0 to %d", length, frameBytesMax)
 	}
-	if cap(buf) < int(length) {
-		buf = make([]byte, length)
-	}
-	buf = buf[:length]
+	buf := make([]byte, length)
 	_, err := io.ReadFull(r, buf)
 	return buf, err
 }

@@ -17,7 +17,7 @@ func FuzzReplies(f *testing.F) {
 	f.Add(jute.AppendString(jute.AppendInt(jute.AppendInt(nil, wire.EventDeleted), wire.EventStateConnected), "/a"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if body, _, need, err := wire.NextFrame(data); need <= len(data)+4 { // ReadFrame allocates the announced length
-			read, readErr := wire.ReadFrame(bytes.NewReader(data), nil)
+			read, readErr := wire.ReadFrame(bytes.NewReader(data))
 			if complete := err == nil && need == 0; complete != (readErr == nil) || complete && !bytes.Equal(read, body) {
 				t.Errorf("NextFrame returns %x, %v, and ReadFrame %x, %v", body, err, read, readErr)
 			}

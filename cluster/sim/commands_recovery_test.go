@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/feature/recovery"
+	"github.com/troupekeeper/troupe/server/feature/recovery/recoverystep"
 )
 
 // recoveries performs the steps of the production state machine on simulated servers. Its calls reach every server that responds,
@@ -21,7 +22,7 @@ type recoveries struct {
 
 // attempt is one machine in one process.
 type attempt struct {
-	recovery.Machine
+	recoverystep.Machine
 	*recoveries
 	at       *server
 	life     *life
@@ -63,7 +64,7 @@ func (r *recoveries) start(at *server, acceptLoss bool, sending func(*persistenc
 	}
 	if report.Possible {
 		l.recovering = true
-		r.run(at, recovery.Request{Agreed: report.Fingerprint(), AcceptedLoss: report.Loss},
+		r.run(at, recoverystep.Request{Agreed: report.Fingerprint(), AcceptedLoss: report.Loss},
 			func(order *persistence.RecoveryOrder) { sending(order, report.Missing != "") }, func(error) { l.recovering = false })
 	}
 	return report.Obstacle
@@ -82,7 +83,7 @@ func (r *recoveries) watch(s *server) {
 			return
 		}
 		r.stored[l] = order.Mark.Epoch
-		r.run(s, recovery.Request{Order: order, Stored: true}, nil, func(err error) {
+		r.run(s, recoverystep.Request{Order: order, Stored: true}, nil, func(err error) {
 			delete(r.stored, l)
 			if err != nil {
 				s.w.trace.say(s.name, "withdraws its order: %v", l.store.WithdrawRecovery(order))
@@ -91,8 +92,8 @@ func (r *recoveries) watch(s *server) {
 	})
 }
 
-func (r *recoveries) run(at *server, request recovery.Request, sending func(*persistence.RecoveryOrder), done func(error)) {
-	a := &attempt{Machine: recovery.Machine{Request: request}, recoveries: r, at: at, life: at.life, sending: sending, done: done}
+func (r *recoveries) run(at *server, request recoverystep.Request, sending func(*persistence.RecoveryOrder), done func(error)) {
+	a := &attempt{Machine: recoverystep.Machine{Request: request}, recoveries: r, at: at, life: at.life, sending: sending, done: done}
 	a.Step = "survey"
 	a.next()
 }
@@ -128,7 +129,7 @@ func (a *attempt) perform() {
 		})
 	case "forward":
 		a.call(func(to *server, answer func(error)) {
-			a.run(to, recovery.Request{Order: a.Order}, a.sending, answer)
+			a.run(to, recoverystep.Request{Order: a.Order}, a.sending, answer)
 		})
 	case "execute":
 		if a.sending != nil {

@@ -12,13 +12,13 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestRolesOfRoutes checks that once a user is configured, every route on both ports requires the appropriate role, except for the
 // probes. The server has no quorum.
 func TestRolesOfRoutes(t *testing.T) {
-	ports := freeport.ForTest(t, 4)
+	ports := servertest.FreePorts(t, 4)
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		t.Fatal(err)

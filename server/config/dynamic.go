@@ -10,19 +10,14 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // dynamicMark stands between the name of the configuration file and the version of a dynamic file.
 const dynamicMark = ".dynamic."
 
-// LoadDynamic reads a dynamic configuration file: the server, group and weight lines of an ensemble, kept apart from
+// loadDynamic reads a dynamic configuration file: the server, group and weight lines of an ensemble, kept apart from
 // the main file so that a reconfiguration can replace it. Its name ends in the version of the membership, as in
 // zoo.cfg.dynamic.100000000. The error is a Error with all problems, or tells why the file can't be read.
-func LoadDynamic(path string) (messages.Membership, []Warning, error) {
-	return loadDynamic(path, func(path string) ([]byte, error) { return limited.ReadText(path, fileMax) })
-}
-
 func loadDynamic(path string, readFile func(string) ([]byte, error)) (messages.Membership, []Warning, error) {
 	text, err := readFile(path)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // audience specifies which servers may make a call.
@@ -158,13 +159,10 @@ func (c *Calls) dialBack(ctx context.Context, address string, caller messages.He
 	if err != nil {
 		return err
 	}
-	confirmed, err := readJSON[bool](s)
+	confirmed, err := ReadJSON[bool](s, maxJSON)
 	switch {
 	case err != nil:
-		select {
-		case <-ctx.Done():
-		case <-time.After(hangUpGrace):
-		}
+		_ = sleep.For(ctx, hangUpGrace)
 		return fmt.Errorf("server %d cannot reach server %d at %s to confirm the call (%s): check that address and the firewall",
 			c.o.Self, caller.From, address, Problem(err, confirmTimeout))
 	case !confirmed:

@@ -285,7 +285,7 @@ func Ask[T any](ctx context.Context, c *Calls, to messages.ServerID, name string
 	if err != nil {
 		return answer, err
 	}
-	return readJSON[T](r)
+	return ReadJSON[T](r, maxJSON)
 }
 
 // AskAt is like Ask for the server at an election address (host:port).
@@ -294,12 +294,13 @@ func AskAt[T any](ctx context.Context, c *Calls, address, name string, arguments
 	if err != nil {
 		return answer, err
 	}
-	return readJSON[T](r)
+	return ReadJSON[T](r, maxJSON)
 }
 
-func readJSON[T any](r io.ReadCloser) (answer T, err error) {
+// ReadJSON decodes a response of at most maxBytes, and closes it.
+func ReadJSON[T any](r io.ReadCloser, maxBytes int64) (answer T, err error) {
 	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, maxJSON))
+	text, err := io.ReadAll(io.LimitReader(r, maxBytes))
 	if err == nil {
 		err = json.Unmarshal(text, &answer)
 	}

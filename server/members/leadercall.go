@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 const (
@@ -54,9 +55,7 @@ func CallLeader[T any](
 		if (!changed && !errors.As(err, &transientError{})) || time.Now().After(deadline) {
 			return result, err
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if sleep.For(ctx, pollInterval) != nil {
 			return result, err
 		}
 	}

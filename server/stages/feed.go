@@ -2,6 +2,7 @@ package stages
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -27,12 +28,23 @@ type Event struct {
 
 // Change is one node's change. Type is created, changed, deleted or acl.
 type Change struct {
-	Type      string
-	Path      string
-	Data      []byte         // of created and changed
-	ACL       []messages.ACL // of created and acl
-	Ephemeral bool           // of created
-	Version   int32          // of changed and acl: the one that the node has now
+	Type      string         `json:"type"`
+	Path      string         `json:"path"`
+	Data      []byte         `json:"data,omitempty"`      // of created and changed
+	ACL       []messages.ACL `json:"-"`                   // of created and acl
+	Ephemeral bool           `json:"ephemeral,omitempty"` // of created
+	Version   int32          `json:"version,omitempty"`   // of changed and acl: the one that the node has now
+}
+
+// JSON encodes the event as the change feed and the webhook send it.
+func (e *Event) JSON() ([]byte, error) {
+	return json.Marshal(struct {
+		Zxid     string   `json:"zxid"`
+		Timeline string   `json:"timeline"`
+		Time     int64    `json:"time"`
+		Session  string   `json:"session"`
+		Changes  []Change `json:"changes"`
+	}{e.Zxid.String(), e.Timeline.String(), e.Time, e.Session.String(), e.Changes})
 }
 
 // ErrFeedGone tells that the feed can't go on where it is asked to: this server doesn't have the transactions any more, or

@@ -1,29 +1,11 @@
 package stages
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 )
-
-// webhookEvent has the same fields as an event of the change feed.
-type webhookEvent struct {
-	Zxid     string          `json:"zxid"`
-	Timeline string          `json:"timeline"`
-	Time     int64           `json:"time"`
-	Session  string          `json:"session"`
-	Changes  []webhookChange `json:"changes"`
-}
-
-type webhookChange struct {
-	Type      string `json:"type"`
-	Path      string `json:"path"`
-	Data      []byte `json:"data,omitempty"`
-	Ephemeral bool   `json:"ephemeral,omitempty"`
-	Version   int32  `json:"version,omitempty"`
-}
 
 // webhookBody encodes the first n commits: as many as fit into maxBytes, and at least one.
 func webhookBody(commits []custom.Commit, values bool, maxBytes int) (body []byte, n int, err error) {
@@ -34,7 +16,7 @@ func webhookBody(commits []custom.Commit, values bool, maxBytes int) (body []byt
 	const end = "]}"
 	body = []byte(`{"type":"changes","events":[`)
 	for ; n < len(commits); n++ {
-		event, err := json.Marshal(newWebhookEvent(&commits[n], values))
+		event, err := newWebhookEvent(&commits[n], values).JSON()
 		if err != nil {
 			return nil, 0, err
 		}
@@ -49,12 +31,10 @@ func webhookBody(commits []custom.Commit, values bool, maxBytes int) (body []byt
 	return append(body, end...), n, nil
 }
 
-func newWebhookEvent(commit *custom.Commit, values bool) webhookEvent {
-	event := webhookEvent{
-		Zxid: commit.Zxid.String(), Timeline: commit.Timeline.String(), Time: commit.TimeMs, Session: commit.Session.String(),
-	}
+func newWebhookEvent(commit *custom.Commit, values bool) *Event {
+	event := &Event{Zxid: commit.Zxid, Timeline: commit.Timeline, Time: commit.TimeMs, Session: commit.Session}
 	for _, c := range commit.Changes {
-		change := webhookChange{Type: changeTypes[c.Op], Path: c.Path, Version: c.Version, Ephemeral: c.Ephemeral && c.Op == messages.OpCreate}
+		change := Change{Type: changeTypes[c.Op], Path: c.Path, Version: c.Version, Ephemeral: c.Ephemeral && c.Op == messages.OpCreate}
 		if values {
 			change.Data = c.Data
 		}

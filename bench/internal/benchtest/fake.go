@@ -111,7 +111,7 @@ func (f *Fake) Paths(prefix string) (n int) {
 }
 
 func (f *Fake) serve(c net.Conn) {
-	connect, err := wire.ReadFrame(c, nil)
+	connect, err := wire.ReadFrame(c)
 	if err != nil {
 		return
 	}
@@ -119,7 +119,7 @@ func (f *Fake) serve(c net.Conn) {
 		return
 	}
 	for {
-		body, err := wire.ReadFrame(c, nil)
+		body, err := wire.ReadFrame(c)
 		if err != nil || len(body) < 8 {
 			return
 		}

@@ -37,7 +37,12 @@ func Config(address string) load.Config {
 // Nobody returns an address on which no server listens. Its port is reserved, so that no concurrent test gets it.
 func Nobody(t *testing.T) string {
 	t.Helper()
-	return "127.0.0.1:" + strconv.Itoa(freeport.ForTest(t, 1)[0])
+	ports, release, err := freeport.Reserve(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	return "127.0.0.1:" + strconv.Itoa(ports[0])
 }
 
 // EachClient listens until the test ends. It passes each connection to the handler and closes it afterwards.

@@ -4,9 +4,7 @@ package bottleneck
 
 import (
 	"context"
-	"errors"
 	"math"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -130,12 +128,6 @@ func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}
 	}
 }
 
-// Denied reports whether a request has failed for lack of a role.
-func Denied(err error) bool {
-	e, ok := errors.AsType[*adminport.Error](err)
-	return ok && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden)
-}
-
 // wait reports whether the time has passed before the end of the measurement.
 func wait(d time.Duration, ended <-chan struct{}) bool {
 	select {
@@ -156,7 +148,7 @@ func (w *Watcher) poll(ctx context.Context, s *server, port *adminport.Port, beg
 	for running := true; running; {
 		err := s.fetch(ctx, port, time.Since(began))
 		s.failed = err != nil && ctx.Err() == nil
-		s.denied = Denied(err)
+		s.denied = adminport.Denied(err)
 		if s.denied {
 			return
 		}

@@ -168,7 +168,7 @@ func TestComparisonsWithOtherRoundTripsDiffer(t *testing.T) {
 func TestOtherFormats(t *testing.T) {
 	for want, document := range map[string]any{
 		"throughput ops/s 100 100":       map[string]any{"result": result(100), "servers": []any{}},
-		"time to first read s 1.50 1.50": startup{Seconds: 1.5},
+		"time to first read s 1.50 1.50": Startup{Seconds: 1.5},
 		"highest rate ops/s 900 900":     findrate.Report{Goal: "p99<5ms", Rate: 900, Steps: []findrate.Step{{Result: result(100)}, {}}},
 		"time to recover ms 200 (100..300)": failover.Report{
 			Seconds: 1, Writes: 5, Course: []int64{5}, Breaks: []failover.Break{{AllMS: 100}, {AllMS: 300}},

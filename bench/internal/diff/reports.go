@@ -221,15 +221,15 @@ func (r *Run) addSearch(s *findrate.Report) {
 	r.addAll(group, []metric{single("highest rate", "ops/s", higher, s.Rate, nil)})
 }
 
-// startup holds the fields that troupe bench start writes.
-type startup struct {
+// Startup holds the fields that troupe bench start writes.
+type Startup struct {
 	Command  []string `json:"command"`
 	Key      string   `json:"key"`
 	Seconds  float64  `json:"seconds_to_first_read"`
-	RSSBytes int64    `json:"rss_bytes"`
+	RSSBytes int64    `json:"rss_bytes"` // 0 if unknown
 }
 
-func (r *Run) addStartup(s *startup) {
+func (r *Run) addStartup(s *Startup) {
 	r.describe("command %s", strings.Join(s.Command, " "))
 	r.set("start", "key", s.Key)
 	all := []metric{single("time to first read", "s", lower, s.Seconds, nil)}

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // traffic counts the bytes of all connections, including the overhead of TLS.
@@ -48,10 +50,7 @@ func (r *run) measurePauses() {
 	const interval, minPause = 10 * time.Millisecond, 100 * time.Millisecond
 	for r.ctx.Err() == nil {
 		before := time.Now()
-		select {
-		case <-time.After(interval):
-		case <-r.ctx.Done():
-		}
+		_ = sleep.For(r.ctx, interval)
 		if took := time.Since(before); took >= minPause {
 			r.paused += took
 		}

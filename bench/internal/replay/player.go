@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // largeRequestBytes is the size from which a server's size limit is a plausible cause of a lost request.
@@ -198,9 +199,7 @@ func (c *connection) fail(cause error, lost int64) {
 func (c *connection) ready(s *step) (needed messages.Zxid, ok bool) {
 	due := c.due(s)
 	if wait := time.Until(due); !due.IsZero() && wait > 0 {
-		select {
-		case <-time.After(wait):
-		case <-c.ctx.Done():
+		if sleep.For(c.ctx, wait) != nil {
 			return 0, false
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // certOutput runs troupe cert, which must succeed, and returns its standard output followed by its standard error.
 func certOutput(t *testing.T, dir, args string) string {
 	t.Helper()
-	r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("cert "+args), "--dir", dir)...)
+	r := cmdtest.RunWith(t, plain.NewRoot(), Execute, append(strings.Fields("cert "+args), "--dir", dir)...)
 	if r.Err != nil {
 		t.Fatalf("troupe cert %s: %v", args, r)
 	}
@@ -29,9 +29,9 @@ func TestConcurrentCertCommandsLoseNothing(t *testing.T) {
 		"cert revoke a --dir", "cert revoke b --dir", "init zk4 --add --out", "cert revoke c --dir", "cert revoke d --dir",
 		"cert renew --dir", "cert rotate-ca trust --dir", "init zk5 --observer --out",
 	} {
-		root := plain.newRoot()
+		root := plain.NewRoot()
 		running.Go(func() {
-			if r := cmdtest.RunWith(t, root, execute, append(strings.Fields(line), dir)...); r.Err != nil {
+			if r := cmdtest.RunWith(t, root, Execute, append(strings.Fields(line), dir)...); r.Err != nil {
 				t.Errorf("%s: %v", line, r)
 			}
 		})

@@ -192,7 +192,7 @@ func TestRotationWithMovedFilesAndAnInterruption(t *testing.T) {
 		t.Fatal(err)
 	}
 	runCert(t, dir, "cert rotate-ca issue")
-	if r := cmdtest.RunWith(t, plain.newRoot(), execute, "cert", "rotate-ca", "finish", "--dir", dir); !strings.Contains(r.Stderr, "zk9") {
+	if r := cmdtest.RunWith(t, plain.NewRoot(), Execute, "cert", "rotate-ca", "finish", "--dir", dir); !strings.Contains(r.Stderr, "zk9") {
 		t.Errorf("no warning about a member without a directory: %v", r)
 	}
 	files := provisionedFiles(t, dir)

@@ -48,14 +48,14 @@ func withContexts(root *cobra.Command, args []string) ([]string, error) {
 		case takesContext(c), c == root && len(rest) > 1: // unknownCommand reports the other word
 			rest[i] = "--context=" + name
 		case c.HasSubCommands():
-			return nil, cmdline.UsageError{Err: fmt.Errorf("%s selects a context, but a command is missing; see %s --help", rest[i],
-				c.CommandPath())}
+			return nil, cmdline.Usagef("%s selects a context, but a command is missing; see %s --help", rest[i],
+				c.CommandPath())
 		case c.Name() == "compare" && c.Parent() == root: // it takes two contexts
 		case c.Parent().Name() == "context" && strings.Contains(c.Use, "NAME"):
 			rest[i] = name
 		case !isOnlyFile(rest[i]):
-			return nil, cmdline.UsageError{Err: fmt.Errorf("%s takes no context, so %s is not allowed; for a file of that name, write ./%[2]s",
-				c.CommandPath(), rest[i])}
+			return nil, cmdline.Usagef("%s takes no context, so %s is not allowed; for a file of that name, write ./%[2]s",
+				c.CommandPath(), rest[i])
 		}
 	}
 	return append(strings.Fields(c.CommandPath())[1:], rest...), nil

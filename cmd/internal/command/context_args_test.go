@@ -29,7 +29,7 @@ func leafCommands(c *cobra.Command) (all []*cobra.Command) {
 // parsed returns the context and the arguments with which a command line reaches its command.
 func parsed(t *testing.T, line ...string) (context, arguments string, err error) {
 	t.Helper()
-	root := plain.newRoot()
+	root := plain.NewRoot()
 	for _, c := range leafCommands(root) {
 		c.Args, c.PreRunE, c.PreRun, c.Run = cobra.ArbitraryArgs, nil, nil, nil
 		c.RunE = func(c *cobra.Command, args []string) error {
@@ -46,12 +46,12 @@ func parsed(t *testing.T, line ...string) (context, arguments string, err error)
 			return nil
 		}
 	}
-	err = cmdtest.RunWith(t, root, execute, line...).Err
+	err = cmdtest.RunWith(t, root, Execute, line...).Err
 	return context, arguments, err
 }
 
 func TestEveryCommandTakesOrRejectsAContext(t *testing.T) {
-	for _, c := range leafCommands(plain.newRoot()) {
+	for _, c := range leafCommands(plain.NewRoot()) {
 		path := strings.Fields(c.CommandPath())[1:]
 		if path[0] == "compare" || path[0] == "context" {
 			continue // their arguments are contexts
@@ -147,7 +147,7 @@ func TestEveryOperatorCommandIsSuggestedWithTheCallersFlags(t *testing.T) {
 	if _, err := f.HTTP(caller); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range leafCommands(plain.newRoot()) {
+	for _, c := range leafCommands(plain.NewRoot()) {
 		path := c.CommandPath()
 		if c.Hidden || !takesContext(c) || c.Flag("admin") == nil || path == "troupe export" || strings.HasPrefix(path, "troupe bench") {
 			continue

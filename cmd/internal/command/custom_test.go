@@ -31,7 +31,7 @@ func TestOnlyACustomBuildServesWithoutArguments(t *testing.T) {
 }
 
 func TestHelpConfigListsOwnStages(t *testing.T) {
-	r := cmdtest.RunWith(t, customBuild.newRoot(), execute, "serve", "--help-config", "stage.mine")
+	r := cmdtest.RunWith(t, customBuild.NewRoot(), Execute, "serve", "--help-config", "stage.mine")
 	if r.Code != 0 || !strings.Contains(r.Stdout, "mine.bytes") {
 		t.Error(r)
 	}

@@ -115,7 +115,7 @@ func TestKubernetes(t *testing.T) {
 // takesArguments checks that args is a valid serve command line.
 func takesArguments(t *testing.T, args []string) {
 	t.Helper()
-	cmd, rest, err := plain.newRoot().Find(args)
+	cmd, rest, err := plain.NewRoot().Find(args)
 	if err == nil {
 		err = cmd.ParseFlags(rest)
 	}

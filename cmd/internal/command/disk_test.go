@@ -187,9 +187,9 @@ func (d *dataFolder) listing(contents bool) string {
 
 // run executes a command line as the program would, with DATA for the folder's path.
 func (d *dataFolder) run(line string, in io.Reader) string {
-	root := plain.newRoot()
+	root := plain.NewRoot()
 	root.SetIn(in)
-	r := cmdtest.RunWith(d.t, root, execute, strings.Fields(strings.ReplaceAll(line, "DATA", d.dir))...)
+	r := cmdtest.RunWith(d.t, root, Execute, strings.Fields(strings.ReplaceAll(line, "DATA", d.dir))...)
 	if r.Err != nil {
 		if !errors.As(r.Err, new(operate.ExitCode)) {
 			r.Output += fmt.Sprintf("troupe: %v\n", r.Err)

@@ -25,7 +25,7 @@ func runnable(c *cobra.Command) (all []*cobra.Command) {
 
 // inertRoot returns the program with commands that do nothing, except those that parse their own flags.
 func inertRoot() *cobra.Command {
-	root := plain.newRoot()
+	root := plain.NewRoot()
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	for _, c := range runnable(root) {
@@ -80,7 +80,7 @@ func TestEveryEmptyValueIsRefused(t *testing.T) {
 		})
 		for _, form := range forms {
 			args := slices.Concat(strings.Fields(c.CommandPath())[1:], form)
-			if r := cmdtest.RunWith(t, root, execute, args...); codeOf(r.Err) != 2 || !strings.Contains(r.Err.Error()+r.Stderr, "empty") {
+			if r := cmdtest.RunWith(t, root, Execute, args...); codeOf(r.Err) != 2 || !strings.Contains(r.Err.Error()+r.Stderr, "empty") {
 				t.Errorf("troupe %q: %v", args, r)
 			}
 		}
@@ -114,7 +114,7 @@ func TestEmptyValuesThatHaveAMeaning(t *testing.T) {
 		{"backup", "save", "--key-file="}, {"register", "/a", "", "--", "worker", ""}, {"lock", "/a", "--", "job", "--path=", ""},
 		{"serve", "--set", "log.file="}, {"serve", "--", ""},
 	} {
-		if r := cmdtest.RunWith(t, inertRoot(), execute, args...); r.Err != nil {
+		if r := cmdtest.RunWith(t, inertRoot(), Execute, args...); r.Err != nil {
 			t.Errorf("troupe %q: %v", args, r.Err)
 		}
 	}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"errors"
 	"io"
 	"strings"
 
@@ -42,7 +41,7 @@ func addHelp(root *cobra.Command, m help.Manual) {
 			case !c.Flags().Changed("man"):
 				return runHelp(m, c, root, args)
 			case len(args) > 0:
-				return cmdline.UsageError{Err: errors.New("--man takes a directory and no other arguments")}
+				return cmdline.Usagef("--man takes a directory and no other arguments")
 			}
 			return help.WriteManPages(root, manDir)
 		},

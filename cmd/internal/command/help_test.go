@@ -17,7 +17,7 @@ import (
 
 // helpOutput runs a command line in this process and returns its standard output.
 func helpOutput(t *testing.T, args ...string) (string, error) {
-	r := cmdtest.RunWith(t, plain.newRoot(), execute, args...)
+	r := cmdtest.RunWith(t, plain.NewRoot(), Execute, args...)
 	return r.Stdout, r.Err
 }
 
@@ -97,7 +97,7 @@ func TestAliasLeadsToItsSection(t *testing.T) {
 		"a": "# A Introduction. ## B ### C", "all": "# A Introduction. ## B ### C",
 		"older": start + "## B ### C", "Old B": start + "## B ### C", "old-c.md#missing": start + "### C",
 	} {
-		r := cmdtest.RunWith(t, p.newRoot(), execute, strings.Fields("help "+topic)...)
+		r := cmdtest.RunWith(t, p.NewRoot(), Execute, strings.Fields("help "+topic)...)
 		if got := strings.Join(strings.Fields(r.Stdout), " "); r.Err != nil || got != want {
 			t.Errorf("help %s prints %q, %v; want %q", topic, got, r.Err, want)
 		}
@@ -123,7 +123,7 @@ B (troupe help b)
 Apart (troupe help a)
     A timeout ends a session.
 `
-	if r := cmdtest.RunWith(t, p.newRoot(), execute, "help", "SESSION", "timeout"); r.Err != nil || r.Stdout != want {
+	if r := cmdtest.RunWith(t, p.NewRoot(), Execute, "help", "SESSION", "timeout"); r.Err != nil || r.Stdout != want {
 		t.Errorf("got %v and\n%s\nwant\n%s", r.Err, r.Stdout, want)
 	}
 }
@@ -173,7 +173,7 @@ func TestLinksFromCode(t *testing.T) {
 			known[name] = true
 		}
 	}
-	for _, c := range plain.newRoot().Commands() {
+	for _, c := range plain.NewRoot().Commands() {
 		known[c.Name()] = true
 	}
 	known["session"] = true // the example of a search

@@ -68,7 +68,7 @@ func TestInitEncryptsBackupsThatLeaveTheDataDisk(t *testing.T) {
 
 func TestInitKeepsTheBackupKey(t *testing.T) {
 	dir := cmdtest.MemoryDir(t)
-	r := cmdtest.RunWith(t, plain.newRoot(), execute, "init", "a", "b", "c", "--encrypt-backups", "--out", dir)
+	r := cmdtest.RunWith(t, plain.NewRoot(), Execute, "init", "a", "b", "c", "--encrypt-backups", "--out", dir)
 	if !strings.Contains(r.Stdout, "apart from the backups") {
 		t.Fatal(r)
 	}

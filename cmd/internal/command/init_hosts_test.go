@@ -31,7 +31,7 @@ func editHosts(t *testing.T, dir, lines string, hosts ...string) {
 // initWarnings runs troupe init, which must succeed, and returns its standard error.
 func initWarnings(t *testing.T, dir, args string) string {
 	t.Helper()
-	r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+args), "--out", dir)...)
+	r := cmdtest.RunWith(t, plain.NewRoot(), Execute, append(strings.Fields("init "+args), "--out", dir)...)
 	if r.Err != nil {
 		t.Fatalf("troupe init %s: %v", args, r)
 	}
@@ -155,7 +155,7 @@ func TestInitCountsTheVotersInTheConfigurations(t *testing.T) {
 		expect int
 		roll   bool
 	}{{"f --replace e", 3, false}, {"--remove c", 2, true}, {"--add g", 3, true}, {"--add h", 3, false}, {"--remove h", 3, false}} {
-		r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+step.args), "--out", dir)...)
+		r := cmdtest.RunWith(t, plain.NewRoot(), Execute, append(strings.Fields("init "+step.args), "--out", dir)...)
 		if r.Err != nil || loadHost(t, dir, "a").Join.BootstrapExpect != step.expect || strings.Contains(r.Stdout, "troupe roll") != step.roll ||
 			strings.Contains(r.Stdout, "roll --force") != (step.expect == 2) ||
 			strings.Contains(r.Stdout, "copy member-ca.pem") != strings.Contains(step.args, "--re") {

@@ -18,7 +18,7 @@ import (
 
 func initOutput(t *testing.T, dir, args string) string {
 	t.Helper()
-	r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+args), "--out", dir)...)
+	r := cmdtest.RunWith(t, plain.NewRoot(), Execute, append(strings.Fields("init "+args), "--out", dir)...)
 	if r.Err != nil {
 		t.Fatalf("troupe init %s: %v", args, r)
 	}

@@ -20,7 +20,7 @@ func provisionIn(t *testing.T, dir, line string, code int, problem string) {
 	t.Helper()
 	args := strings.Fields(line)
 	args[slices.Index(args, "DIR")] = dir
-	r := cmdtest.RunWith(t, plain.newRoot(), execute, args...)
+	r := cmdtest.RunWith(t, plain.NewRoot(), Execute, args...)
 	text := r.Stderr // a warning
 	if r.Err != nil {
 		text = r.Err.Error()

@@ -58,7 +58,7 @@ func (p Program) Run(args []string) int {
 	if err != nil {
 		return exitWith(cmdline.UsageError{Err: err})
 	}
-	root := p.newRoot()
+	root := p.NewRoot()
 	if p.Custom && len(args) > 0 && args[0] == "completion" {
 		root.Use = binaryName() // a completion script must be registered for the name that the user types
 	}
@@ -136,8 +136,8 @@ func (p Program) commands() []group {
 const rootLong = `Troupe is a ZooKeeper-compatible coordination service built from actors. This program is its server, its
 client and its tools.`
 
-// newRoot makes the program's command with all below it.
-func (p Program) newRoot() *cobra.Command {
+// NewRoot makes the program's command with all below it.
+func (p Program) NewRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "troupe",
 		Short:         "A ZooKeeper-compatible coordination service built from actors",
@@ -171,7 +171,8 @@ func useNotation(c *cobra.Command) {
 	}
 }
 
-func execute(root *cobra.Command, args []string) error {
+// Execute runs a command line on the tree that NewRoot has returned.
+func Execute(root *cobra.Command, args []string) error {
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd(args...)
 	addScripts(root)

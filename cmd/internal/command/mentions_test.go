@@ -107,7 +107,7 @@ func literals(source []byte) string {
 // TestMentionedCommandsExist checks every troupe command in a message, a finding, the console or a page.
 func TestMentionedCommandsExist(t *testing.T) {
 	t.Parallel()
-	root := plain.newRoot()
+	root := plain.NewRoot()
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	const planted = `f("run troupe backup " + "load; troupe rol, troupe roll --quickly or troupe cli ls -Z /", "troupe cli list")`

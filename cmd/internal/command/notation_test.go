@@ -32,5 +32,5 @@ func TestAllNumericFlagsShareOneNotation(t *testing.T) {
 			visit(below)
 		}
 	}
-	visit(Program{}.newRoot())
+	visit(Program{}.NewRoot())
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // listening returns the addresses of a process's listening TCP sockets and of its UDP sockets.
@@ -69,7 +68,7 @@ func kernelAddress(t *testing.T, text string) string {
 // reveals anything to a client of another protocol.
 func TestPortsOfADefaultServer(t *testing.T) {
 	t.Parallel()
-	ports := freeport.ForTest(t, 2)
+	ports := servertest.FreePorts(t, 2)
 	address, admin := fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
 	p := cmdtest.Self(t, "serve")
 	p.Env(fmt.Sprintf("TROUPE_CLIENT_PORT=%d", ports[0]), fmt.Sprintf("TROUPE_ADMIN_SERVER_PORT=%d", ports[1]),

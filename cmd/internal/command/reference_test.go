@@ -3,7 +3,6 @@
 package command
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,23 +15,13 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
-	"github.com/troupekeeper/troupe/cmd/internal/help"
-)
-
-var updateReference = flag.Bool("update", false, "regenerate the manual's command reference")
-
-const (
-	updateCommand = "go test ./cmd/internal/command -run TestReference -update"
-	referenceHead = "# Command reference\n\n<!-- Generated from the command definitions: " + updateCommand + " -->\n\n" +
-		"`troupe COMMAND --help` and `man troupe-COMMAND` have the same text for one command. The [CLI page](command-line.md) shows how to\n" +
-		"work with nodes.\n"
 )
 
 // executed returns the command tree after it has run a command line, when it includes cobra's own commands.
 func executed(t *testing.T, args ...string) *cobra.Command {
 	t.Helper()
-	root := plain.newRoot()
-	if r := cmdtest.RunWith(t, root, execute, args...); r.Err != nil {
+	root := plain.NewRoot()
+	if r := cmdtest.RunWith(t, root, Execute, args...); r.Err != nil {
 		t.Fatal(r.Err)
 	}
 	return root
@@ -44,23 +33,6 @@ func eachCommand(c *cobra.Command, visit func(*cobra.Command)) {
 		if !below.Hidden {
 			eachCommand(below, visit)
 		}
-	}
-}
-
-// TestReference checks that the manual's command reference matches the command definitions, whatever the environment is.
-func TestReference(t *testing.T) {
-	for _, name := range []string{"HOME", "TMPDIR", "TROUPE_SERVER", "TROUPE_ADMIN", "TROUPE_CONFIG"} {
-		t.Setenv(name, t.TempDir())
-	}
-	const file = "../../troupe/manual/commands.md"
-	want := referenceHead + help.NewReference(executed(t, "version")).Markdown()
-	if *updateReference {
-		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if text, err := os.ReadFile(file); err != nil || string(text) != want {
-		t.Errorf("%s is out of date (%v); run: %s", file, err, updateCommand)
 	}
 }
 

@@ -74,7 +74,7 @@ var otherCommands = []string{
 // TestEveryCommandIsClassified makes sure that TestSecurityRecipe covers new commands.
 func TestEveryCommandIsClassified(t *testing.T) {
 	var names []string
-	for _, c := range plain.newRoot().Commands() {
+	for _, c := range plain.NewRoot().Commands() {
 		if c.Name() != "backup" {
 			names = append(names, c.Name())
 			continue

@@ -17,7 +17,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // recipe is an ensemble that was set up by the commands in the first section of the manual's security page. Only the ports and the
@@ -47,7 +46,8 @@ func followRecipe(t *testing.T) *recipe {
 	page, _ := testManual.FindPage("security")
 	_, section, _ := strings.Cut(page.Text, "\n## Set up a secure ensemble\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	r, free := &recipe{dir: t.TempDir(), program: commandProgram(t), ports: map[string]string{}}, freeport.ForTest(t, 12)
+	r := &recipe{dir: t.TempDir(), program: commandProgram(t), ports: map[string]string{}}
+	free := servertest.FreePorts(t, 12)
 	section = recipePorts.ReplaceAllStringFunc(section, func(port string) string {
 		if r.ports[port] == "" {
 			r.ports[port] = strconv.Itoa(free[len(r.ports)])

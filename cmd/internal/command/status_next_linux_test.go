@@ -57,9 +57,9 @@ func TestSuggestionsParse(t *testing.T) {
 func parseSuggestion(t *testing.T, args []string) error {
 	t.Helper()
 	if args[0] == "help" {
-		return cmdtest.RunWith(t, plain.newRoot(), execute, args...).Err
+		return cmdtest.RunWith(t, plain.NewRoot(), Execute, args...).Err
 	}
-	cmd, rest, err := plain.newRoot().Find(args)
+	cmd, rest, err := plain.NewRoot().Find(args)
 	if err != nil || !cmd.Runnable() {
 		return errors.Join(errors.New("unknown command"), err)
 	}
@@ -165,7 +165,7 @@ func awaitSuggestion(t *testing.T, target []string, headline string, retry func(
 	t.Helper()
 	suggestion := regexp.MustCompile(headline + `.*\n  next: (troupe recover.*)\n`)
 	servertest.Await(t, "troupe status suggests a command", func() error {
-		r := cmdtest.RunWith(t, plain.newRoot(), execute, append([]string{"status"}, target...)...)
+		r := cmdtest.RunWith(t, plain.NewRoot(), Execute, append([]string{"status"}, target...)...)
 		match := suggestion.FindStringSubmatch(r.Stdout)
 		if match == nil {
 			retry()

@@ -18,7 +18,7 @@ func executeWithOutput(root *cobra.Command, args []string) error {
 	stderr := screen.NewWriter(os.Stderr, screen.IsTerminal(os.Stderr))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := execute(root, args)
+	err := Execute(root, args)
 	_ = stderr.Flush() // there is no other stream on which to report this error
 	if failed := stdout.Flush(); err == nil && failed != nil && !errors.Is(failed, syscall.EPIPE) {
 		return fmt.Errorf("failed to write the output: %w", failed)

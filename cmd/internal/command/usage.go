@@ -29,7 +29,7 @@ func checkArgs(c *cobra.Command) {
 				return err
 			}
 			if strings.Contains(err.Error(), "arg(s)") { // cobra's message gives only the number of arguments
-				return cmdline.UsageError{Err: fmt.Errorf("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))}
+				return cmdline.Usagef("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))
 			}
 			// Cobra reports every surplus argument as an unknown command.
 			return cmdline.UsageError{Err: errors.New(strings.Replace(err.Error(), "unknown command", "unexpected argument", 1))}
@@ -64,15 +64,15 @@ func unknownCommand(root *cobra.Command, args []string) error {
 	word := rest[at]
 	meant := nearest(c.Commands(), word)
 	if at > 0 && meant == word { // cobra has taken the command for the value of the flag before it
-		return cmdline.UsageError{Err: fmt.Errorf("%s must come after the command: write %s %s first", rest[at-1], c.CommandPath(), word)}
+		return cmdline.Usagef("%s must come after the command: write %s %s first", rest[at-1], c.CommandPath(), word)
 	}
 	if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
 		meant = "troupe cli " + word
 	} else if c == root && usualNames[word] != "" {
 		meant = "troupe " + usualNames[word]
 	}
-	return cmdline.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
-		operate.DidYouMean("", meant), c.CommandPath())}
+	return cmdline.Usagef("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
+		operate.DidYouMean("", meant), c.CommandPath())
 }
 
 // usualNames maps the commands of zkServer.sh and other programs to Troupe's.

@@ -91,7 +91,7 @@ func TestFullOutput(t *testing.T) {
 	data := &dataFolder{t: t, dir: t.TempDir()}
 	data.fill()
 	lines := map[string]int{"log dump " + data.dir: 2, "snapshot dump " + data.dir: 2, "bench echo -n 100": 1, "help manual": 1}
-	for i, path := range commandPaths(plain.newRoot()) {
+	for i, path := range commandPaths(plain.NewRoot()) {
 		if *longFlag || i%8 == 0 {
 			lines[path+" --help"] = 1
 		}

@@ -57,7 +57,7 @@ func WriteManPages(root *cobra.Command, dir string) error {
 	if text := os.Getenv("SOURCE_DATE_EPOCH"); text != "" {
 		seconds, err := strconv.ParseInt(text, 10, 64)
 		if err != nil {
-			return cmdline.UsageError{Err: fmt.Errorf("invalid SOURCE_DATE_EPOCH %q: expected seconds since 1970", text)}
+			return cmdline.Usagef("invalid SOURCE_DATE_EPOCH %q: expected seconds since 1970", text)
 		}
 		date = time.Unix(seconds, 0).UTC().Format(time.DateOnly)
 	}

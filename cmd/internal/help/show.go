@@ -26,8 +26,8 @@ func (m Manual) ShowMatches(out io.Writer, text string) error {
 	if found := m.search(text); len(found) > 0 {
 		return show(out, func(o Options) string { return formatMatches(found, o) })
 	}
-	return cmdline.UsageError{Err: fmt.Errorf("no command or topic is named %q, and the manual does not mention it; the topics are: %s",
-		text, strings.Join(m.Topics(), ", "))}
+	return cmdline.Usagef("no command or topic is named %q, and the manual does not mention it; the topics are: %s",
+		text, strings.Join(m.Topics(), ", "))
 }
 
 // ListTopics prints the index. The caller must detect write errors.

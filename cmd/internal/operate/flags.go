@@ -85,7 +85,7 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 		return adminport.Options{}, Interrupted
 	}
 	if err != nil {
-		return adminport.Options{}, cmdline.UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
+		return adminport.Options{}, cmdline.Usagef("%s: %w", cmd.Name(), err)
 	}
 	for _, note := range to.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
@@ -113,8 +113,8 @@ func (f *Flags) checkChroot(cmd *cobra.Command) error {
 	if chroot == "" || !affected {
 		return nil
 	}
-	return cmdline.UsageError{Err: fmt.Errorf("%s cannot apply the chroot %s: pass --server %s, and give the full path, starting with %[2]s",
-		cmd.Name(), text.Printable(chroot), text.ShellWord(strings.Join(servers, ",")))}
+	return cmdline.Usagef("%s cannot apply the chroot %s: pass --server %s, and give the full path, starting with %[2]s",
+		cmd.Name(), text.Printable(chroot), text.ShellWord(strings.Join(servers, ",")))
 }
 
 // guard validates the options and makes their HTTP client enforce the safeguards of the context.
@@ -217,20 +217,27 @@ func prompter(cmd *cobra.Command) func(question string) string {
 // prompt prints a question and returns the line that the user types. It returns "" after Ctrl-C, which the commands catch and which
 // therefore would not interrupt the read.
 func prompt(cmd *cobra.Command, question string) string {
-	interrupted := make(chan os.Signal, 1)
-	signal.Notify(interrupted, os.Interrupt, syscall.SIGTERM)
-	defer signal.Stop(interrupted)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
 	fmt.Fprint(cmd.ErrOrStderr(), question)
-	answer := make(chan string, 1)
+	line := ReadLine(ctx)
+	if ctx.Err() != nil {
+		fmt.Fprintln(cmd.ErrOrStderr())
+	}
+	return line
+}
+
+// ReadLine returns the next line of standard input, or "" as soon as ctx is done.
+func ReadLine(ctx context.Context) string {
+	typed := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
-		answer <- line
+		typed <- line
 	}()
 	select {
-	case line := <-answer:
+	case line := <-typed:
 		return line
-	case <-interrupted:
-		fmt.Fprintln(cmd.ErrOrStderr())
+	case <-ctx.Done():
 		return ""
 	}
 }

@@ -2,7 +2,6 @@ package operate
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"regexp"
 	"strconv"
@@ -29,8 +28,8 @@ func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid,
 	}
 	at, err = notation.Past(text, now)
 	if errors.Is(err, notation.ErrNotATime) {
-		return at, 0, cmdline.UsageError{Err: fmt.Errorf("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as "+
-			"2h or 7d, or a zxid such as 0x100000005", flag, text)}
+		return at, 0, cmdline.Usagef("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as "+
+			"2h or 7d, or a zxid such as 0x100000005", flag, text)
 	}
 	if _, notInstant := notation.Instant(text, time.UTC); notInstant != nil {
 		if err := checkZone(flag, now); err != nil {
@@ -39,10 +38,10 @@ func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid,
 	}
 	switch {
 	case err != nil:
-		return at, 0, cmdline.UsageError{Err: fmt.Errorf("%s %q: %w", flag, text, err)}
+		return at, 0, cmdline.Usagef("%s %q: %w", flag, text, err)
 	case at.After(now):
-		return at, 0, cmdline.UsageError{Err: fmt.Errorf("%s %q is in the future: the current time is %s",
-			flag, text, now.Format("2006-01-02 15:04:05 MST"))}
+		return at, 0, cmdline.Usagef("%s %q is in the future: the current time is %s",
+			flag, text, now.Format("2006-01-02 15:04:05 MST"))
 	}
 	return at, 0, nil
 }
@@ -57,8 +56,8 @@ func checkZone(flag string, now time.Time) error {
 		return nil
 	}
 	if _, err := time.LoadLocation(name); err != nil {
-		return cmdline.UsageError{Err: fmt.Errorf("%s: unknown time zone %q in TZ: set it to a name such as Europe/Berlin, "+
-			"or give a time with its offset, such as 2026-01-31T03:12:00+01:00", flag, name)}
+		return cmdline.Usagef("%s: unknown time zone %q in TZ: set it to a name such as Europe/Berlin, "+
+			"or give a time with its offset, such as 2026-01-31T03:12:00+01:00", flag, name)
 	}
 	return nil
 }

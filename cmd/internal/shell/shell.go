@@ -121,20 +121,6 @@ func (s *Shell) ownCommands() []*commands.Command {
 	}
 }
 
-// RunLine carries out the commands of a text, which is one line as a rule, up to the first that fails.
-func (s *Shell) RunLine(ctx context.Context, text string) error {
-	list, err := parse(text)
-	if err != nil {
-		return err
-	}
-	for _, c := range list {
-		if err := s.runCommand(ctx, c); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (s *Shell) runCommand(ctx context.Context, c command) error {
 	s.log = append(s.log, c)
 	return s.execute(ctx, c)

@@ -334,3 +334,17 @@ func TestHistoryHidesPasswords(t *testing.T) {
 		}
 	}
 }
+
+// RunLine carries out the commands of a text, which is one line as a rule, up to the first that fails.
+func (s *Shell) RunLine(ctx context.Context, text string) error {
+	list, err := parse(text)
+	if err != nil {
+		return err
+	}
+	for _, c := range list {
+		if err := s.runCommand(ctx, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}

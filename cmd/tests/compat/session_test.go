@@ -22,7 +22,6 @@ import (
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 const thisBuild = "current"
@@ -74,7 +73,7 @@ func (s *session) probes() []probe {
 // start starts the servers of the place, and defines the variables of the scripts. Commands and requests go to the first member.
 func (s *session) start(binary string) {
 	must(s.t, os.Symlink(binary, filepath.Join(s.dir, "troupe")))
-	ports := freeport.ForTest(s.t, 2)
+	ports := servertest.FreePorts(s.t, 2)
 	unused, plaintext := strconv.Itoa(ports[0]), strconv.Itoa(ports[1])
 	s.env = map[string]string{
 		"PATH": s.dir + ":" + os.Getenv("PATH"), "HOME": s.dir, "FREE_PORT": unused, "TROUPE_SERVER": "127.0.0.1:" + unused,

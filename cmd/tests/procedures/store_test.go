@@ -21,7 +21,6 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 const (
@@ -39,7 +38,9 @@ type objectStore struct {
 }
 
 func startObjectStore(t *testing.T, weed string) *objectStore {
-	ports, dir, secret := freeport.ForTest(t, 8), t.TempDir(), rand.Text()
+	ports := servertest.FreePorts(t, 8)
+	dir := t.TempDir()
+	secret := rand.Text()
 	keys := []string{"AWS_ACCESS_KEY_ID=troupe", "AWS_SECRET_ACCESS_KEY=" + secret, "AWS_EC2_METADATA_DISABLED=true"}
 	args := []string{
 		"server", "-dir=" + dir, "-ip=127.0.0.1", "-master.peers=none", "-master.telemetry=false", "-master.volumeSizeLimitMB=64",

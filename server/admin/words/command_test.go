@@ -199,7 +199,7 @@ func TestCommandFormats(t *testing.T) {
 		var text string
 		switch d.Cmd {
 		case "word":
-			text = string(AnswerWord(env, d.CmdArgs[0].Key, []byte("\x00\x00\x00\x00\x00\x00\x02\x00")))
+			text = string(AnswerWordTo(env, Operator{}, d.CmdArgs[0].Key, []byte("\x00\x00\x00\x00\x00\x00\x02\x00")))
 		case "http":
 			text = httpAnswer(t, env, strings.TrimPrefix(d.CmdArgs[0].String(), "http "))
 		case "schema":
@@ -257,13 +257,13 @@ func TestRegistry(t *testing.T) {
 func TestWhiteList(t *testing.T) {
 	env := testEnvironment(t)
 	env.Config.Admin.FourLetterWhitelist = []string{"srvr"}
-	if got := string(AnswerWord(env, "srst", nil)); got != "srst is not executed because it is not in the whitelist.\n" {
+	if got := string(AnswerWordTo(env, Operator{}, "srst", nil)); got != "srst is not executed because it is not in the whitelist.\n" {
 		t.Errorf("srst answered %q", got)
 	}
 	if env.Runtime.Metrics.PacketsReceived.Load() == 0 {
 		t.Error("srst was refused and yet done")
 	}
-	if got := AnswerWord(env, "srvr", nil); !bytes.HasPrefix(got, []byte("Zookeeper version: 3.9.4-test")) {
+	if got := AnswerWordTo(env, Operator{}, "srvr", nil); !bytes.HasPrefix(got, []byte("Zookeeper version: 3.9.4-test")) {
 		t.Errorf("srvr answered %q", got)
 	}
 }
@@ -274,7 +274,7 @@ func TestNotServing(t *testing.T) {
 	env.View = func() *actors.View { return nil }
 	always := map[string]string{"ruok": "imok", "isro": "null", "gtmk": "306", "stmk": "5", "envi": "Environment:\n"}
 	for _, word := range Words() {
-		got := string(AnswerWord(env, word, []byte{0, 0, 0, 0, 0, 0, 0, 5}))
+		got := string(AnswerWordTo(env, Operator{}, word, []byte{0, 0, 0, 0, 0, 0, 0, 5}))
 		want, ok := always[word]
 		if !ok {
 			want = "This ZooKeeper instance is not currently serving requests\n"
@@ -288,14 +288,14 @@ func TestNotServing(t *testing.T) {
 // TestResets: what crst and srst forget, and what they leave alone.
 func TestResets(t *testing.T) {
 	env := testEnvironment(t)
-	AnswerWord(env, "crst", nil)
+	AnswerWordTo(env, Operator{}, "crst", nil)
 	if s := env.Runtime.Conns.All()[0].Stats; s.Received.Load() != 0 || s.MaxLatency.Load() != 0 || s.Session.Load() == 0 {
 		t.Error("crst must forget the counters of connections, not their sessions")
 	}
 	if env.Runtime.Metrics.PacketsReceived.Load() == 0 {
 		t.Error("crst must leave the server's counters alone")
 	}
-	AnswerWord(env, "srst", nil)
+	AnswerWordTo(env, Operator{}, "srst", nil)
 	if env.Runtime.Metrics.PacketsReceived.Load() != 0 || env.latencies().max != 0 {
 		t.Error("srst must forget the server's counters")
 	}
@@ -307,10 +307,10 @@ func TestSilentActor(t *testing.T) {
 	view := *env.View()
 	view.Final = env.Runtime.System.NewLocalPID("final-7")
 	env.View = func() *actors.View { return &view }
-	if got := string(AnswerWord(env, "wchs", nil)); !strings.HasPrefix(got, "final-7 did not reply") {
+	if got := string(AnswerWordTo(env, Operator{}, "wchs", nil)); !strings.HasPrefix(got, "final-7 did not reply") {
 		t.Errorf("wchs answered %q", got)
 	}
-	if got := string(AnswerWord(env, "srvr", nil)); !strings.Contains(got, "Mode: standalone\n") {
+	if got := string(AnswerWordTo(env, Operator{}, "srvr", nil)); !strings.Contains(got, "Mode: standalone\n") {
 		t.Errorf("srvr answered %q", got)
 	}
 }

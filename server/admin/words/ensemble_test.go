@@ -89,7 +89,7 @@ func TestEnsembleFormats(t *testing.T) {
 			testBoard(t, env, d.CmdArgs[0].Key)
 			return ""
 		case "word":
-			text = string(AnswerWord(env, d.CmdArgs[0].Key, nil))
+			text = string(AnswerWordTo(env, Operator{}, d.CmdArgs[0].Key, nil))
 			if d.CmdArgs[0].Key == "mntr" {
 				text = onlyMember(text)
 			}
@@ -128,7 +128,7 @@ func TestEnsembleNotServing(t *testing.T) {
 		"conf": feature.NotServing + "\n", "mntr": feature.NotServing + "\n",
 		"dump": feature.NotServing + "\n", "isro": "null", "ruok": "imok",
 	} {
-		if got := string(AnswerWord(env, word, nil)); got != want {
+		if got := string(AnswerWordTo(env, Operator{}, word, nil)); got != want {
 			t.Errorf("%s answered %q, want %q", word, got, want)
 		}
 	}

@@ -32,11 +32,6 @@ func Audit(env *Environment, about Info, by Operator, failed bool) {
 	}
 }
 
-// AnswerWord runs a four-letter word for an anonymous caller.
-func AnswerWord(env *Environment, word string, argument []byte) []byte {
-	return AnswerWordTo(env, Operator{}, word, argument)
-}
-
 // AnswerWordTo runs a four-letter word if the configuration allows it. argument holds the bytes that followed the word.
 func AnswerWordTo(env *Environment, by Operator, word string, argument []byte) []byte {
 	var w bytes.Buffer

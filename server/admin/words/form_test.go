@@ -22,7 +22,7 @@ func TestWatchedPathsForgeNothing(t *testing.T) {
 		return &actors.View{Tree: old.Tree, Links: stage.Links{Final: forgingFinal(env, path), Sessions: old.Links.Sessions}}
 	}
 	for _, word := range []string{"wchp", "wchc"} {
-		text := string(AnswerWord(env, word, nil))
+		text := string(AnswerWordTo(env, Operator{}, word, nil))
 		if want := `/a\x1b[31m\n/app/leader\n\t0x1234\u009b\u202e`; strings.Count(text, "\n") != 3 || !strings.Contains(text, want) {
 			t.Errorf("%s: %q", word, text)
 		}

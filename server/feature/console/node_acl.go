@@ -127,15 +127,16 @@ func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
 	}
 	var acl []messages.ACL
 	for _, g := range grants {
-		p, err := permsOf(g.Perms)
-		if err != nil {
-			return nil, err
+		p, invalid, ok := subtree.ParsePerms(g.Perms)
+		if !ok {
+			return nil, badRequest("invalid ACL permission %q: use c, d, r, w or a", invalid)
 		}
 		if g.Scheme == "" || p == 0 {
 			return nil, badRequest("the ACL entry for %s %s needs a scheme and at least one permission", g.Scheme, g.ID)
 		}
 		id := messages.Identity{Scheme: g.Scheme, ID: g.ID}
 		if _, hash, _ := strings.Cut(g.ID, ":"); g.Scheme == messages.SchemeDigest && (hash == "" || hash == maskedHash) {
+			var err error
 			if id, err = s.hashed(auth.UserName(id), g.Password); err != nil {
 				return nil, err
 			}
@@ -163,16 +164,4 @@ func (s *Service) hashed(user, password string) (messages.Identity, error) {
 		}
 	}
 	return messages.Identity{}, badRequest("the user %q cannot be used in an ACL", user)
-}
-
-// permsOf parses permission letters.
-func permsOf(letters string) (p messages.Perm, err error) {
-	for _, l := range letters {
-		bit := strings.IndexRune("rwcda", l) // in the order of the permission bits
-		if bit < 0 {
-			return 0, badRequest("invalid ACL permission %q: use c, d, r, w or a", l)
-		}
-		p |= 1 << bit
-	}
-	return p, nil
 }

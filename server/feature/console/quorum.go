@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/feature"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 const (
@@ -37,10 +38,8 @@ func (s *Service) awaitLeader(ctx context.Context) error {
 		case max(looking, waited) >= electionGrace:
 			return feature.Fail(http.StatusServiceUnavailable, errNoQuorum)
 		}
-		select {
-		case <-time.After(leaderPollInterval):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := sleep.For(ctx, leaderPollInterval); err != nil {
+			return err
 		}
 	}
 }

@@ -3,7 +3,6 @@ package extensions
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -23,23 +22,6 @@ const (
 	feedWrite = 20 * time.Second // a reader that takes nothing for so long is left
 	feedMost  = 256              // streams at once
 )
-
-// feedEvent is an event as the stream has it.
-type feedEvent struct {
-	Zxid     string       `json:"zxid"`
-	Timeline string       `json:"timeline"`
-	Time     int64        `json:"time"`    // milliseconds since 1970
-	Session  string       `json:"session"` // whose transaction it is
-	Changes  []feedChange `json:"changes"`
-}
-
-type feedChange struct {
-	Type      string `json:"type"` // created, changed, deleted or acl
-	Path      string `json:"path"`
-	Data      []byte `json:"data,omitempty"` // base64
-	Ephemeral bool   `json:"ephemeral,omitempty"`
-	Version   int32  `json:"version,omitempty"`
-}
 
 // StartFeed adds the route of the change feed, unless feed is nil.
 func StartFeed(feed *stages.Feed) feature.Parts {
@@ -171,13 +153,7 @@ func (s *feedStream) write(event *stages.Event) error {
 		}
 		return s.control.Flush()
 	}
-	body := feedEvent{
-		Zxid: event.Zxid.String(), Timeline: event.Timeline.String(), Time: event.Time, Session: event.Session.String(), Changes: []feedChange{},
-	}
-	for _, c := range event.Changes {
-		body.Changes = append(body.Changes, feedChange{Type: c.Type, Path: c.Path, Data: c.Data, Ephemeral: c.Ephemeral, Version: c.Version})
-	}
-	text, err := json.Marshal(body)
+	text, err := event.JSON()
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/access"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 const (
@@ -149,10 +150,8 @@ func awaitPosition(ctx context.Context, stats *custom.Stats, to messages.Zxid) b
 		if progress := stats.Status().Consumer; progress.Position >= to || progress.LastError != "" {
 			return progress.Position >= to
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, pollInterval) != nil {
 			return false
-		case <-time.After(pollInterval):
 		}
 	}
 }

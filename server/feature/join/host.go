@@ -324,10 +324,5 @@ func ask[T any](ctx context.Context, calls *members.Calls, address, name string,
 	if err != nil {
 		return answer, err
 	}
-	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, 1<<20))
-	if err == nil {
-		err = json.Unmarshal(text, &answer)
-	}
-	return answer, err
+	return members.ReadJSON[T](r, 1<<20)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // leaveRetryInterval is the time between two attempts to leave.
@@ -205,9 +206,7 @@ func retry(ctx context.Context, try func() error) error {
 		if reason == nil || ctx.Err() == nil {
 			reason = err
 		}
-		select {
-		case <-time.After(leaveRetryInterval):
-		case <-ctx.Done():
+		if sleep.For(ctx, leaveRetryInterval) != nil {
 			return reason
 		}
 	}

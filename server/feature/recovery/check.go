@@ -8,16 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/server/feature/recovery/recoverystep"
 )
 
-// The simulation cannot import the internal package of the state machine. Other programs use a Service.
-type (
-	// Machine is one server's part of a recovery.
-	Machine = recoverystep.Machine
-	// Request starts a Machine.
-	Request = recoverystep.Request
-)
-
 // Check judges a survey, whose first state is this server's own. It is a pure function, and is exported only for the simulation.
-func Check(request Request, states []State, nowMs int64) (r Report, v recoverystep.Verdict) {
+func Check(request recoverystep.Request, states []State, nowMs int64) (r Report, v recoverystep.Verdict) {
 	v.Starting = slices.ContainsFunc(states, func(s State) bool { return s.State == Running })
 	v.Order = request.Order
 	if request.Order == nil {

@@ -17,7 +17,7 @@ func TestCheckRequiresTheConfirmedReport(t *testing.T) {
 		"2-2:0x500000007-fence1": nil, "2-2:0x500000007": ErrChanged,
 		"2-2:0x500000006-fence1": ErrChanged, "2-2:0x500000007-fence3": ErrChanged,
 	} {
-		_, v := Check(Request{Agreed: agreed}, states, 3)
+		_, v := Check(recoverystep.Request{Agreed: agreed}, states, 3)
 		if !errors.Is(v.Obstacle, want) || v.Starting || v.Chosen != (recoverystep.Member{ID: 2}) ||
 			!slices.Equal(v.Doubters, []recoverystep.Member{{ID: 1, Self: true}}) {
 			t.Errorf("%s: the result is %+v", agreed, v)
@@ -38,7 +38,7 @@ func TestCheckRepeatsTheChecksOfAnOrder(t *testing.T) {
 	} {
 		states := of(5, 7, c.last)
 		states[1].Ordered = c.ordered
-		if _, v := Check(Request{Order: order}, states, 3); !errors.Is(v.Obstacle, c.want) || v.Chosen.Self != (c.want == nil) {
+		if _, v := Check(recoverystep.Request{Order: order}, states, 3); !errors.Is(v.Obstacle, c.want) || v.Chosen.Self != (c.want == nil) {
 			t.Errorf("%s: the result is %+v", name, v)
 		}
 	}

@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/server/feature/recovery/recoverystep"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // run performs a request from an operator or another member.
@@ -41,11 +41,7 @@ func (s *Service) perform(ctx context.Context, m *recoverystep.Machine) {
 		case recoverystep.Execute:
 			err = awaitPeer(ctx, func(answer func(error)) { s.o.Peer(cluster.Recover{Order: m.Order, Answer: answer}) })
 		case recoverystep.Pause:
-			select {
-			case <-time.After(recoverystep.RetryInterval):
-			case <-ctx.Done():
-				err = ctx.Err()
-			}
+			err = sleep.For(ctx, recoverystep.RetryInterval)
 		default:
 			return
 		}

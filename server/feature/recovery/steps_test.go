@@ -30,14 +30,14 @@ func TestInterruptedSurveyConfirmsNoRecovery(t *testing.T) {
 		t.Fatalf("the survey alone prevents the recovery: %s", report.Obstacle)
 	}
 	for name, c := range map[string]struct {
-		request Request
+		request recoverystep.Request
 		want    recoverystep.Step
 	}{
-		"an operator's request": {Request{Agreed: report.Fingerprint()}, recoverystep.Failed},
-		"a forwarded order":     {Request{Order: order}, recoverystep.Failed},
-		"a stored order":        {Request{Order: order, Stored: true}, recoverystep.Delayed},
+		"an operator's request": {recoverystep.Request{Agreed: report.Fingerprint()}, recoverystep.Failed},
+		"a forwarded order":     {recoverystep.Request{Order: order}, recoverystep.Failed},
+		"a stored order":        {recoverystep.Request{Order: order, Stored: true}, recoverystep.Delayed},
 	} {
-		m := &Machine{Request: c.request, Step: recoverystep.Survey}
+		m := &recoverystep.Machine{Request: c.request, Step: recoverystep.Survey}
 		s.check(ctx, m)
 		if m.Step != c.want || !errors.Is(m.Err, context.Canceled) {
 			t.Errorf("%s: step %v with the error %v, want step %v", name, m.Step, m.Err, c.want)

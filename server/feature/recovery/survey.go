@@ -179,7 +179,7 @@ func (p AdminPorts) queryAdminPort(ctx context.Context, a Address, sharedHost bo
 		return nil
 	}
 	s, err := identify(ctx, port, a, at)
-	if status := statusOf(err); a.ID == 0 || sharedHost || (status != http.StatusUnauthorized && status != http.StatusForbidden) {
+	if a.ID == 0 || sharedHost || !adminport.Denied(err) {
 		return s
 	}
 	// The server hides its id, but its readiness is public. On this machine, a server that is not ready may be the survivor itself.

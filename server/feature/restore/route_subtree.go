@@ -20,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // PutBack restores a deleted subtree.
@@ -140,10 +141,8 @@ func (s *Service) readTree(ctx context.Context, f func(*tree.Tree)) error {
 		if time.Since(start) > servingTimeout {
 			return errors.New("this server stopped serving; repeat the request on another member")
 		}
-		select {
-		case <-time.After(progressInterval / 10):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := sleep.For(ctx, progressInterval/10); err != nil {
+			return err
 		}
 	}
 }

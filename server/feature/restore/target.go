@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
@@ -144,10 +145,7 @@ func (t *Target) await(ctx context.Context) (guards bool, err error) {
 		if t.Client.Err() != nil || ctx.Err() != nil {
 			return false, fmt.Errorf("this server is not in sync with a leader; try again, or use another member: %w", err)
 		}
-		select {
-		case <-time.After(syncRetryInterval):
-		case <-ctx.Done():
-		}
+		_ = sleep.For(ctx, syncRetryInterval)
 	}
 }
 

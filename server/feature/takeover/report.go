@@ -132,11 +132,6 @@ func (r *Report) Leader() messages.ServerID {
 	return 0
 }
 
-// Begun reports whether any member has already taken over.
-func (r *Report) Begun() bool {
-	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.State != nil && m.State.TakenOver() })
-}
-
 // Ended returns ZooKeeper's last zxid: either the zxid that members recorded for the takeover, or the zxid at which they took over. The
 // result ok is false if no member knows it.
 func (r *Report) Ended() (at Zxid, ok bool) {

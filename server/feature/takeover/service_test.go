@@ -320,3 +320,8 @@ func TestRoute(t *testing.T) {
 		t.Errorf("%d %s, %s in the audit log", w.Code, w.Body, &audit)
 	}
 }
+
+// Begun reports whether any member has already taken over.
+func (r *Report) Begun() bool {
+	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.State != nil && m.State.TakenOver() })
+}

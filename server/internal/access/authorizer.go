@@ -122,14 +122,6 @@ func (z *Authorizer) rootACL(r *http.Request, c *Caller) []messages.ACL {
 	return acl
 }
 
-// Check is Authorize with the exemption Everyone or, if always is set, OwnerWithAnyUser.
-func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Request, *Rejection) {
-	if always {
-		return z.Authorize(r, Rule{Need: need, Exempt: OwnerWithAnyUser, Data: need == Admin})
-	}
-	return z.Authorize(r, Rule{Need: need, Exempt: Everyone})
-}
-
 // Wrap restricts a handler to callers with the given role, with the exemption Everyone.
 func (z *Authorizer) Wrap(need Role, next http.Handler) http.Handler {
 	return z.wrap(Rule{Need: need, Exempt: Everyone}, next)

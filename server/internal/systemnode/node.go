@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/internal/loopback"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // applyInterval is how often Await checks the tree.
@@ -109,10 +110,8 @@ func (t Table) deleteForeign(ctx context.Context, env *feature.Env) error {
 // Await returns when this server has applied the transaction with the given zxid, or with an error when ctx ends.
 func Await(ctx context.Context, env *feature.Env, zxid messages.Zxid) error {
 	for env.View().LastZxid() < zxid {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(applyInterval):
+		if err := sleep.For(ctx, applyInterval); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -22,7 +22,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // startNginx runs the manual's configuration in front of the members, and returns its address.
@@ -35,7 +34,7 @@ func startNginx(t *testing.T, program string, e *servertest.Ensemble) string {
 	}
 	dir := t.TempDir()
 	files := e.Members[0].Dir()
-	address := fmt.Sprint("127.0.0.1:", freeport.ForTest(t, 1)[0])
+	address := fmt.Sprint("127.0.0.1:", servertest.FreePorts(t, 1)[0])
 	block := strings.NewReplacer(
 		"zk1:8080", e.Members[0].AdminAddress(), "zk2:8080", e.Members[1].AdminAddress(), "zk3:8080", e.Members[2].AdminAddress(),
 		"zk.example.com:443", address, "/etc/nginx/zk.pem", files+"/member.pem", "/etc/nginx/zk.key", files+"/member.pem", "/etc/nginx", files,

@@ -14,7 +14,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/testinput"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 const admissionSecret = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
@@ -31,7 +30,8 @@ func TestAdmissionExample(t *testing.T) {
 	if text, err := os.ReadFile(script); err != nil || strings.Count(string(text), "\n") > 60 {
 		t.Fatalf("the example must have at most 60 lines (%v)", err)
 	}
-	key, port := filepath.Join(t.TempDir(), "key"), strconv.Itoa(freeport.ForTest(t, 1)[0])
+	key := filepath.Join(t.TempDir(), "key")
+	port := strconv.Itoa(servertest.FreePorts(t, 1)[0])
 	if err := os.WriteFile(key, []byte(admissionSecret), 0o600); err != nil {
 		t.Fatal(err)
 	}

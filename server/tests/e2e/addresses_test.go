@@ -10,7 +10,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // A member has two addresses, and the first one is unreachable. It listens on both and is reached on the second. It is the leader, so
@@ -24,7 +23,8 @@ func TestMemberWithSeveralAddresses(t *testing.T) {
 	} {
 		t.Run(check, func(t *testing.T) {
 			e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys(keys...)})
-			ports, third := freeport.ForTest(t, 4), e.Members[2]
+			ports := servertest.FreePorts(t, 4)
+			third := e.Members[2]
 			for _, m := range e.Members {
 				first := fmt.Sprintf("%d:%d", ports[0], ports[1])
 				if m != third {

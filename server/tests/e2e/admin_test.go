@@ -16,7 +16,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // TestFourLetterWordsOverTCP: a word is answered and the connection closed, whatever follows the word.
@@ -83,7 +82,7 @@ func TestAdminServer(t *testing.T) {
 // TestMetricsPort: the metrics provider of zoo.cfg has a port of its own; the names follow Prometheus' rules.
 func TestMetricsPort(t *testing.T) {
 	t.Parallel()
-	port := strconv.Itoa(freeport.ForTest(t, 1)[0])
+	port := strconv.Itoa(servertest.FreePorts(t, 1)[0])
 	s := servertest.Standalone(t, "metricsProvider.className=prometheus", "metricsProvider.httpHost=127.0.0.1",
 		"metricsProvider.httpPort="+port, "admin.enableServer=false")
 	if address := s.Server().AdminAddress(); address != "" {

@@ -12,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // changeable are the keys of an ensemble whose members may change.
@@ -242,7 +241,7 @@ func TestEnsembleMembersMove(t *testing.T) {
 	for _, moves := range []func() *servertest.Member{e.Leader, e.Follower} {
 		moved := moves()
 		m, _ := configOf(t, moved).Ensemble.Self()
-		ports := freeport.ForTest(t, 2)
+		ports := servertest.FreePorts(t, 2)
 		m.Addresses = []messages.MemberAddress{{Host: "127.0.0.1", QuorumPort: ports[0], ElectionPort: ports[1]}}
 		c := e.Running(moved)[0].Connect()
 		reconfigure(t, c, client.Reconfig{Joining: fmt.Sprintf("server.%d=%s", m.ID, m)})
@@ -299,7 +298,7 @@ func TestEnsembleMemberMovesItsClients(t *testing.T) {
 	moved := e.Leader()
 	m, _ := configOf(t, moved).Ensemble.Self()
 	before, old := moved.Connect(), moved.Address()
-	m.ClientPort = freeport.ForTest(t, 1)[0]
+	m.ClientPort = servertest.FreePorts(t, 1)[0]
 	reconfigure(t, e.Running(moved)[0].Connect(), client.Reconfig{Joining: fmt.Sprintf("server.%d=%s", m.ID, m)})
 	opened := func() bool {
 		conn, err := net.Dial("tcp", m.Client())

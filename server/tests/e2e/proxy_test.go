@@ -12,7 +12,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // proxyHeaders are PROXY protocol headers of the versions 1 and 2.
@@ -47,7 +46,7 @@ func TestProxyHeaderIsLogged(t *testing.T) {
 	client := (*servertest.Member).Address
 	admin := (*servertest.Member).AdminAddress
 	election := (*servertest.Member).ElectionAddress
-	metricsPorts := freeport.ForTest(t, 2)
+	metricsPorts := servertest.FreePorts(t, 2)
 	metrics := func(m *servertest.Member) string { return fmt.Sprint("127.0.0.1:", metricsPorts[m.ID-1]) }
 	for name, c := range map[string]struct {
 		address func(*servertest.Member) string

@@ -7,13 +7,12 @@ import (
 
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 func TestUnopenedPortsAreNotes(t *testing.T) {
 	t.Parallel()
 	e := servertest.New(t, servertest.Options{Voters: 3})
-	port := freeport.ForTest(t, 1)[0]
+	port := servertest.FreePorts(t, 1)[0]
 	t.Cleanup(occupyPort(t, port))
 	e.Members[1].Set("admin.serverAddress=192.0.2.7")
 	e.Members[2].Set("metricsProvider.className=prometheus", "metricsProvider.httpHost=127.0.0.1",

@@ -18,7 +18,6 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // storedHost is the only member of an ensemble from a release's troupe init.
@@ -87,7 +86,7 @@ func (s storedData) certificate(name string) tls.Certificate {
 // startHost moves the member to free ports, and starts it.
 func (s storedData) startHost() storedHost {
 	s.t.Helper()
-	ports := freeport.ForTest(s.t, 3)
+	ports := servertest.FreePorts(s.t, 3)
 	change := func(m *servertest.Member, o *server.Options) {
 		o.Config = s.config("init/127.0.0.1",
 			"secureClientPort="+strings.TrimPrefix(m.Address(), "127.0.0.1:"),

@@ -10,7 +10,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // The ways in which a port treats client certificates.
@@ -67,7 +66,7 @@ func TestPortsTrustOnlyNamedCAs(t *testing.T) {
 			for _, trust := range []string{ca.Trust(), ""} {
 				t.Run(fmt.Sprintf("%s/%s/truststore=%t", port.name, mode, trust != ""), func(t *testing.T) {
 					want := strings.Replace(mode, "default", port.byDefault, 1)
-					keys := strings.Fields(strings.Replace(port.keys, "PORT", strconv.Itoa(freeport.ForTest(t, 1)[0]), 1) + " " + port.modes[mode])
+					keys := strings.Fields(strings.Replace(port.keys, "PORT", strconv.Itoa(servertest.FreePorts(t, 1)[0]), 1) + " " + port.modes[mode])
 					keys = append(keys, port.prefix+"keyStore.location="+store)
 					switch {
 					case trust != "":

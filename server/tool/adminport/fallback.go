@@ -27,14 +27,14 @@ func (f *fallback) send(ctx context.Context, clientPort *Port, q request) (*http
 	anonymous := Anonymously(ctx)
 	if f.served.Load() {
 		resp, err := f.admin.send(anonymous, q)
-		if !denied(err) || !q.repeatable() {
+		if !Denied(err) || !q.repeatable() {
 			return resp, err
 		}
 		return clientPort.send(ctx, q)
 	}
 	resp, err := clientPort.send(ctx, q)
 	reduced := err == nil && resp.Header.Get(ReducedHeader) != ""
-	if !reduced && !denied(err) || !q.repeatable() {
+	if (!reduced && !Denied(err)) || !q.repeatable() {
 		return resp, err
 	}
 	f.search.Do(func() {
@@ -50,7 +50,7 @@ func (f *fallback) send(ctx context.Context, clientPort *Port, q request) (*http
 		return resp, err
 	}
 	other, otherErr := f.admin.send(anonymous, q)
-	if denied(otherErr) || reduced && otherErr != nil {
+	if Denied(otherErr) || (reduced && otherErr != nil) {
 		return resp, err
 	}
 	if reduced {
@@ -60,8 +60,8 @@ func (f *fallback) send(ctx context.Context, clientPort *Port, q request) (*http
 	return other, otherErr
 }
 
-// denied reports whether a server refused a request because of the caller's credentials, without executing it.
-func denied(err error) bool {
+// Denied reports whether a server refused a request because of the caller's credentials, without executing it.
+func Denied(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden)
 }

@@ -15,24 +15,6 @@ type span struct{ low, count int }
 // server/tests/interop use the ports from 20,000 on, and run at the same time in CI.
 var common = span{10_000, 5_000}
 
-// Test is the subset of *testing.T that ForTest uses.
-type Test interface {
-	Helper()
-	Fatal(args ...any)
-	Cleanup(f func())
-}
-
-// ForTest returns n ports that belong to the test until it ends.
-func ForTest(t Test, n int) []int {
-	t.Helper()
-	ports, release, err := Reserve(n)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(release)
-	return ports
-}
-
 // Reserve returns n unused loopback ports. No other caller gets them until release is called.
 func Reserve(n int) (ports []int, release func(), err error) { return common.reserve(n) }
 

@@ -145,7 +145,7 @@ func (p *Plan) readDestination(ctx context.Context) error {
 	return p.to.walk(ctx, func(w *client.Walked) error {
 		p.now[relative(path, w.Path)] = &existing{
 			data: dataDigest(w.Data), acl: aclDigest(w.ACL), version: w.Stat.Version, aversion: w.Stat.Aversion, creates: walkedCreates(w),
-			ctime: w.Stat.Ctime, czxid: w.Stat.Czxid, ephemeral: w.Stat.EphemeralOwner != 0, masked: isMasked(w.ACL),
+			ctime: w.Stat.Ctime, czxid: w.Stat.Czxid, ephemeral: w.Stat.EphemeralOwner != 0, masked: IsMasked(w.ACL),
 		}
 		return nil
 	})
@@ -200,7 +200,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 			p.Examples = append(p.Examples, change.Path)
 		}
 	}
-	if isMasked(n.ACL) {
+	if IsMasked(n.ACL) {
 		p.Masked++
 	}
 	p.Bytes += int64(len(n.Data))

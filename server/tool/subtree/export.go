@@ -45,7 +45,7 @@ func Export(ctx context.Context, p Place, w io.Writer) (Exported, error) {
 		if n.Owner.IsEphemeral() {
 			r.Ephemerals++
 		}
-		if isMasked(n.ACL) {
+		if IsMasked(n.ACL) {
 			r.Masked++
 		}
 		return writeLine(out, newNodeLine(n))

@@ -235,15 +235,25 @@ func parseACL(entries []string) ([]messages.ACL, error) {
 		if list[i].ID.Scheme == messages.SchemeAuth {
 			return nil, fmt.Errorf("acl: %q refers to the node's creator: specify that identity explicitly, as getAcl prints it", text)
 		}
-		for _, l := range text[last+1:] {
-			at := strings.IndexRune("rwcda", l) // in the order of the permission bits
-			if at < 0 {
-				return nil, fmt.Errorf("acl: %q: %q is not a permission: valid letters are c, d, r, w and a", text, l)
-			}
-			list[i].Perms |= 1 << at
+		perms, invalid, ok := ParsePerms(text[last+1:])
+		if !ok {
+			return nil, fmt.Errorf("acl: %q: %q is not a permission: valid letters are c, d, r, w and a", text, invalid)
 		}
+		list[i].Perms = perms
 	}
 	return list, nil
+}
+
+// ParsePerms parses permission letters. Unless ok is true, invalid is the first letter that names no permission.
+func ParsePerms(letters string) (perms messages.Perm, invalid rune, ok bool) {
+	for _, l := range letters {
+		bit := strings.IndexRune("rwcda", l) // in the order of the permission bits
+		if bit < 0 {
+			return 0, l, false
+		}
+		perms |= 1 << bit
+	}
+	return perms, 0, true
 }
 
 // timestamp is a time in Unix milliseconds. It is encoded in human-readable form.

@@ -165,8 +165,8 @@ func aclDigest(acl []messages.ACL) digest {
 // noHash is what servers return in place of a password hash to users without the admin permission on the node.
 const noHash = ":x"
 
-// isMasked reports whether an ACL lacks its password hashes. No user could match such an entry.
-func isMasked(acl []messages.ACL) bool {
+// IsMasked reports whether an ACL lacks its password hashes. No user could match such an entry.
+func IsMasked(acl []messages.ACL) bool {
 	return slices.ContainsFunc(acl, func(a messages.ACL) bool {
 		return a.ID.Scheme == messages.SchemeDigest && strings.HasSuffix(a.ID.ID, noHash)
 	})

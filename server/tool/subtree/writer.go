@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // Several requests are in flight at once, so that a distant server does not cost one round trip per node.
@@ -137,7 +138,7 @@ func (w *Writer) resend(ctx context.Context, r *write) error {
 					err, r.bytes, jute.DefaultFrameLimit)
 			}
 		case errors.Is(err, messages.ErrThrottledOp):
-			if err := pause(ctx); err != nil {
+			if err := sleep.For(ctx, retryInterval); err != nil {
 				return err
 			}
 		case err != nil && ignoreCode(err) == nil && r.settled(ctx):
@@ -164,17 +165,8 @@ func awaitServer(ctx context.Context, c *client.Client) error {
 		if ignoreCode(err) == nil {
 			return nil
 		}
-		if c.Err() != nil || ctx.Err() != nil || pause(ctx) != nil {
+		if c.Err() != nil || ctx.Err() != nil || sleep.For(ctx, retryInterval) != nil {
 			return err
 		}
-	}
-}
-
-func pause(ctx context.Context) error {
-	select {
-	case <-time.After(retryInterval):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -83,4 +82,4 @@ func addEnsembleFlag(c *cobra.Command, id *messages.EnsembleID) {
 		})
 }
 
-var errEnsembleFlag = cmdline.UsageError{Err: errors.New("--from-ensemble requires a directory or an s3:// prefix as the argument")}
+var errEnsembleFlag = cmdline.Usagef("--from-ensemble requires a directory or an s3:// prefix as the argument")

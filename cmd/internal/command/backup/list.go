@@ -97,8 +97,8 @@ func catalogSource(
 		return nil, err
 	}
 	if !directory {
-		return nil, cmdline.UsageError{Err: fmt.Errorf("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
-			shellQuote(args[0]))}
+		return nil, cmdline.Usagef("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
+			shellQuote(args[0]))
 	}
 	keys, err := operate.LoadBackupKeys(cmd)
 	return func() (*archive.Catalog, error) {

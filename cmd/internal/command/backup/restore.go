@@ -73,13 +73,13 @@ func newRestore() *cobra.Command {
 			ctx, stop := operate.Context(cmd)
 			defer stop()
 			if f.diff && !f.dryRun {
-				return cmdline.UsageError{Err: errors.New("--diff requires --dry-run")}
+				return cmdline.Usagef("--diff requires --dry-run")
 			}
 			if cmd.Flags().Changed("keep-users") {
 				f.keepUsers = &keepUsers
 			}
 			if !keepUsers && f.path != "" {
-				return cmdline.UsageError{Err: errors.New("--keep-users=false requires a full restore: --path always keeps the users")}
+				return cmdline.Usagef("--keep-users=false requires a full restore: --path always keeps the users")
 			}
 			r := &restoreRun{flags: &f, cmd: cmd, close: func() {}}
 			err := r.execute(ctx, args)
@@ -154,9 +154,6 @@ func (r *restoreRun) mayHaveStarted() bool {
 }
 
 func (r *restoreRun) run(ctx context.Context) (err error) {
-	if err := r.connect(ctx); err != nil {
-		return err
-	}
 	if r.flags.dryRun || !r.flags.Yes {
 		plan, err := r.request(ctx, true)
 		if err != nil {

@@ -37,7 +37,7 @@ func (r *restoreRun) selectSource(ctx context.Context, args []string) (err error
 	}
 	switch {
 	case r.flags.at != "" && len(args) > 0 && !directory:
-		return cmdline.UsageError{Err: errors.New("specify either a backup file or --at, not both: a backup contains only one state")}
+		return cmdline.Usagef("specify either a backup file or --at, not both: a backup contains only one state")
 	case r.flags.from != 0 && !directory:
 		return errEnsembleFlag
 	case r.flags.at != "":
@@ -45,7 +45,7 @@ func (r *restoreRun) selectSource(ctx context.Context, args []string) (err error
 			return err
 		}
 	case len(args) == 0:
-		return cmdline.UsageError{Err: errors.New("specify a backup file to restore, or a point in time with --at")}
+		return cmdline.Usagef("specify a backup file to restore, or a point in time with --at")
 	}
 	switch {
 	case directory:

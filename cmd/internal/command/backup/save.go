@@ -87,8 +87,8 @@ func newSave() *cobra.Command {
 
 func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) error {
 	if userfile.IsStdout(file) && screen.Width(cmd.OutOrStdout()) > 0 {
-		return cmdline.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
-			"with | or >")}
+		return cmdline.Usagef("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
+			"with | or >")
 	}
 	directory, err := isDirectory(ctx, file)
 	if err == nil {
@@ -161,11 +161,11 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 func (s *saveRun) check(ctx context.Context, cmd *cobra.Command, file string) (err error) {
 	switch encrypted := strings.HasSuffix(file, encryption.Suffix); {
 	case encrypted && s.keys == nil:
-		return cmdline.UsageError{Err: fmt.Errorf("%s ends in .age, but no key file is set: pass --key-file, or specify a name without .age "+
-			"to save the backup unencrypted", shellQuote(file))}
+		return cmdline.Usagef("%s ends in .age, but no key file is set: pass --key-file, or specify a name without .age "+
+			"to save the backup unencrypted", shellQuote(file))
 	case !encrypted && s.keys != nil && !userfile.IsStdout(file) && !userfile.IsStream(file):
-		return cmdline.UsageError{Err: fmt.Errorf("a key file is set, so the name must end in .age: specify %s, or pass --key-file= to save "+
-			"the backup unencrypted", shellQuote(s.keys.Name(file)))}
+		return cmdline.Usagef("a key file is set, so the name must end in .age: specify %s, or pass --key-file= to save "+
+			"the backup unencrypted", shellQuote(s.keys.Name(file)))
 	}
 	if bucket.IsURL(file) {
 		_, err = s.checkObject(ctx, cmd, file)

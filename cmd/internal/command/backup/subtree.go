@@ -17,10 +17,7 @@ import (
 // subtree restores only the subtree at path. Sessions and all other nodes are unaffected.
 func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 	if !messages.ValidPath(path) {
-		return cmdline.UsageError{Err: fmt.Errorf("invalid --path %q: a path must start with / and must not end with /", path)}
-	}
-	if err := r.connect(ctx); err != nil {
-		return err
+		return cmdline.Usagef("invalid --path %q: a path must start with / and must not end with /", path)
 	}
 	plan, err := r.requestSubtree(ctx, path, true)
 	if err != nil {

@@ -107,7 +107,7 @@ func New(version string) *cobra.Command {
 			return operate.Interrupted
 		}
 		if err != nil {
-			return cmdline.UsageError{Err: fmt.Errorf("cli: %w", err)}
+			return cmdline.Usagef("cli: %w", err)
 		}
 		o.Auth, o.TLS, o.SASL, o.Ask = to.Auth, to.TLS, to.SASL, access.Ask
 		o.Context = to.Context
@@ -142,9 +142,9 @@ func New(version string) *cobra.Command {
 // cliFlagError returns the usage error for an invalid flag. As in the shell, a suggestion appears only on a terminal.
 func cliFlagError(cmd *cobra.Command, err error) error {
 	if screen.IsTerminal(os.Stderr) && errors.As(err, new(*pflag.NotExistError)) {
-		return cmdline.UsageError{Err: fmt.Errorf("cli: %w", operate.NearestFlag(cmd, err))}
+		return cmdline.Usagef("cli: %w", operate.NearestFlag(cmd, err))
 	}
-	return cmdline.UsageError{Err: fmt.Errorf("cli: %w; see troupe cli --help", err)}
+	return cmdline.Usagef("cli: %w; see troupe cli --help", err)
 }
 
 // AddSessionFlags adds the flags that cli shares with lock and register, besides those of package connect.
@@ -220,7 +220,7 @@ func (m *milliseconds) Type() string { return "duration" }
 func listProfiles(out io.Writer, access *connect.Flags) error {
 	file, err := access.File()
 	if err != nil {
-		return cmdline.UsageError{Err: fmt.Errorf("cli: %w", err)}
+		return cmdline.Usagef("cli: %w", err)
 	}
 	for _, name := range file.Names() {
 		fmt.Fprintln(out, name)

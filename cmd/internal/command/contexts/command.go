@@ -158,7 +158,7 @@ func useCommand() *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		name := strings.Join(args, "")
 		if none == (name != "") {
-			return cmdline.UsageError{Err: errors.New("context use: expected the name of a context, or --none")}
+			return cmdline.Usagef("context use: expected the name of a context, or --none")
 		}
 		if err := access().Use(name); err != nil {
 			return cmdline.UsageError{Err: err}

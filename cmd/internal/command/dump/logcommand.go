@@ -88,7 +88,7 @@ func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 		return cmdline.UsageError{Err: err}
 	}
 	if f.tail < 0 {
-		return cmdline.UsageError{Err: fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
+		return cmdline.Usagef("invalid --tail %d: must be at least 1", f.tail)
 	}
 	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
 		return Log(ctx, LogOptions{
@@ -132,7 +132,7 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 		return f.runCut(cmd, args, style)
 	}
 	if f.yes {
-		return cmdline.UsageError{Err: errors.New("--yes requires --cut")}
+		return cmdline.Usagef("--yes requires --cut")
 	}
 	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
 		return CheckLog(ctx, in.fs, in.place, style, cmd.OutOrStdout())
@@ -141,11 +141,11 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 
 func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style Style) error {
 	if len(args) > 0 || f.where.isSet() {
-		return cmdline.UsageError{Err: errors.New("--cut already names the file: do not pass another file, directory or configuration")}
+		return cmdline.Usagef("--cut already names the file: do not pass another file, directory or configuration")
 	}
 	file, off, err := txnlog.ParseCut(f.cut)
 	if err != nil {
-		return cmdline.UsageError{Err: fmt.Errorf("--cut: %w", err)}
+		return cmdline.Usagef("--cut: %w", err)
 	}
 	whole, err := Cut(cmd.Context(), CutOptions{
 		FS: disk.OSFS{}, File: file, Offset: off, Style: style, Out: cmd.OutOrStdout(),

@@ -165,8 +165,8 @@ func (f *ensembleFlags) compare(cmd *cobra.Command, found ensembleLayout) error 
 		{"base-port", f.basePort, found.Servers[0].ClientPort},
 	} {
 		if cmd.Flags().Changed(c.flag) && c.asked != c.has {
-			return cmdline.UsageError{Err: fmt.Errorf("%s contains an ensemble created with --%s %d, not %d: omit the flag, choose another "+
-				"--data-dir, or remove the directory", found.Folder, c.flag, c.has, c.asked)}
+			return cmdline.Usagef("%s contains an ensemble created with --%s %d, not %d: omit the flag, choose another "+
+				"--data-dir, or remove the directory", found.Folder, c.flag, c.has, c.asked)
 		}
 	}
 	return nil

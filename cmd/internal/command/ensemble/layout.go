@@ -83,12 +83,12 @@ func planEnsemble(folder string, voters, observers, basePort int, free func(int)
 	total := voters + observers
 	switch {
 	case voters < 1 || observers < 0 || total > ensembleMost:
-		return l, cmdline.UsageError{Err: fmt.Errorf("invalid size of %d servers and %d observers: the ensemble needs at least one voting "+
+		return l, cmdline.Usagef("invalid size of %d servers and %d observers: the ensemble needs at least one voting "+
 			"server and at most %d members",
-			voters, observers, ensembleMost)}
+			voters, observers, ensembleMost)
 	case basePort < 1 || basePort+total-1 > 65535:
-		return l, cmdline.UsageError{Err: fmt.Errorf("invalid --base-port %d: must be between 1 and %d for %d servers",
-			basePort, 65536-total, total)}
+		return l, cmdline.Usagef("invalid --base-port %d: must be between 1 and %d for %d servers",
+			basePort, 65536-total, total)
 	}
 	taken := map[int]bool{}
 	for i := range total {

@@ -20,7 +20,6 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/servertest"
-	"github.com/troupekeeper/troupe/server/tool/freeport"
 )
 
 // fake is the test binary, which acts as a member that only responds to srvr if its first argument is serve.
@@ -74,7 +73,7 @@ func testEnsemble(t *testing.T, binary string, voters, observers int, out io.Wri
 	t.Helper()
 	l := ensembleLayout{Folder: filepath.Join(t.TempDir(), "e")}
 	for i := range voters + observers {
-		ports := freeport.ForTest(t, 4)
+		ports := servertest.FreePorts(t, 4)
 		l.Servers = append(l.Servers, ensembleServer{
 			ID: i + 1, Observer: i >= voters, ClientPort: ports[0], QuorumPort: ports[1], ElectionPort: ports[2], AdminPort: ports[3],
 		})

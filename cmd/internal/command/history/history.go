@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -70,10 +69,10 @@ func New() *cobra.Command {
 			return err
 		}
 		if query.diff != (len(args) == 3) || len(args) == 2 || query.diff && query.value != "" {
-			return cmdline.UsageError{Err: errors.New("history: --diff takes two zxids: troupe history PATH --diff 0x100000005 0x100000009")}
+			return cmdline.Usagef("history: --diff takes two zxids: troupe history PATH --diff 0x100000005 0x100000009")
 		}
 		if query.limit < 1 || query.limit > history.MostChanges {
-			return cmdline.UsageError{Err: fmt.Errorf("invalid --limit %d: must be between 1 and %d", query.limit, history.MostChanges)}
+			return cmdline.Usagef("invalid --limit %d: must be between 1 and %d", query.limit, history.MostChanges)
 		}
 		shell := operate.ShellOf(cmd.Context())
 		path := shell.ServerPath(args[0])
@@ -116,7 +115,7 @@ func New() *cobra.Command {
 
 func checkPath(path string) error {
 	if !messages.ValidPath(path) {
-		return cmdline.UsageError{Err: fmt.Errorf("invalid path %q: it must start with / and must not end with /", path)}
+		return cmdline.Usagef("invalid path %q: it must start with / and must not end with /", path)
 	}
 	return nil
 }

@@ -2,12 +2,10 @@ package leave
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -42,7 +40,7 @@ func New() *cobra.Command {
 				return cobra.ExactArgs(1)(cmd, args)
 			}
 			if len(args) > 0 || above < 1 {
-				return cmdline.UsageError{Err: errors.New("--above requires an id of at least 1, and cannot be combined with a member")}
+				return cmdline.Usagef("--above requires an id of at least 1, and cannot be combined with a member")
 			}
 			return nil
 		},
@@ -60,7 +58,7 @@ func New() *cobra.Command {
 
 func run(cmd *cobra.Command, f *operate.Flags, member string) error {
 	if id, err := strconv.Atoi(member); member == "" || err == nil && (id < 1 || id > messages.MaxServerID) {
-		return cmdline.UsageError{Err: fmt.Errorf("invalid member %q: specify its host, or its id from 1 to %d", member, messages.MaxServerID)}
+		return cmdline.Usagef("invalid member %q: specify its host, or its id from 1 to %d", member, messages.MaxServerID)
 	}
 	ctx, stop := operate.Context(cmd)
 	defer stop()
@@ -105,7 +103,7 @@ func runAbove(cmd *cobra.Command, f *operate.Flags, last int) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "no member has an id above %d\n", last)
 		return nil
 	}
-	if err := f.Confirm(cmd, "Remove the servers "+list(ids)+" from their ensemble?"); err != nil {
+	if err := f.Confirm(cmd, "Remove the servers "+text.IDs(ids)+" from their ensemble?"); err != nil {
 		return err
 	}
 	for _, id := range ids {
@@ -125,9 +123,9 @@ func remove(ctx context.Context, cmd *cobra.Command, f *operate.Flags, port *adm
 		return fmt.Errorf("server %d is still a member because the leader changed during the request: run the command again", left.Removed)
 	}
 	return f.Print(cmd, left, func(w io.Writer) {
-		fmt.Fprintf(w, "server %d is no longer a member\nvoters     %s\n", left.Removed, list(left.Voters))
+		fmt.Fprintf(w, "server %d is no longer a member\nvoters     %s\n", left.Removed, text.IDs(left.Voters))
 		if len(left.Observers) > 0 {
-			fmt.Fprintf(w, "observers  %s\n", list(left.Observers))
+			fmt.Fprintf(w, "observers  %s\n", text.IDs(left.Observers))
 		}
 		fmt.Fprintln(w, "If it is still running, stop it now: it continues to serve its clients but does not vote.")
 	})
@@ -147,12 +145,4 @@ func describe(ctx context.Context, port *adminport.Port, member string) string {
 		}
 	}
 	return fmt.Sprintf("server %d (address unknown)", id)
-}
-
-func list(ids []messages.ServerID) string {
-	words := make([]string, len(ids))
-	for i, id := range ids {
-		words[i] = strconv.Itoa(int(id))
-	}
-	return strings.Join(words, ", ")
 }

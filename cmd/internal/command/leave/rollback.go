@@ -36,7 +36,7 @@ func NewRollback() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if r.name = args[0]; r.replicas < 1 || r.checksum == "" {
-				return cmdline.UsageError{Err: errors.New("--replicas and --checksum are required")}
+				return cmdline.Usagef("--replicas and --checksum are required")
 			}
 			if err := prepareRollback(cmd, f, r); err != nil {
 				return fmt.Errorf("%w\nIf Helm now reports that another operation is in progress, delete its record of this rollback: "+

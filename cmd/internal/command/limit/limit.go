@@ -33,8 +33,6 @@ func New() *cobra.Command {
 	return c
 }
 
-func usage(text string) error { return cmdline.UsageError{Err: errors.New(text)} }
-
 // once is a flag that must be neither empty nor repeated. Otherwise an unset shell variable would widen a limit, and a second value would
 // silently replace the first.
 type once string
@@ -95,13 +93,13 @@ func newAdd() *cobra.Command {
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch add.ForMs = duration.Milliseconds(); {
 		case selector(add.Setting) == "":
-			return usage("select clients with --address, --user or --path")
+			return cmdline.Usagef("select clients with --address, --user or --path")
 		case cmd.Flags().Changed("rate") == add.Block:
-			return usage("specify either --rate N or --block")
+			return cmdline.Usagef("specify either --rate N or --block")
 		case !add.Block && (add.Rate <= 0 || math.IsNaN(add.Rate) || math.IsInf(add.Rate, 0)):
-			return usage("invalid --rate: use a positive number of requests per second, or --block")
+			return cmdline.Usagef("invalid --rate: use a positive number of requests per second, or --block")
 		case cmd.Flags().Changed("for") && add.ForMs <= 0:
-			return usage("invalid --for: use a positive duration, such as 30m or 1h")
+			return cmdline.Usagef("invalid --for: use a positive duration, such as 30m or 1h")
 		}
 		done := "limited " + selector(add.Setting) + " to " + formatRate(add.Setting) + " on each member"
 		until := "until `troupe limit remove`"
@@ -131,7 +129,7 @@ func newRemove() *cobra.Command {
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case remove.All != (selector(remove.Setting) == ""):
-			return usage("specify either the limit's --address, --user and --path, or --all")
+			return cmdline.Usagef("specify either the limit's --address, --user and --path, or --all")
 		case remove.All:
 			return send(cmd, f, &remove, "removed all limits")
 		}

@@ -96,7 +96,7 @@ func NewLock() *cobra.Command {
 	set.BoolVar(&f.kazoo, "kazoo", false, "share the lock with Python's Kazoo instead of Java's Curator")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
 		if err := cmp.Or(f.check(cmd.Flags().Changed), checkFlockFlags(cmd)); err != nil {
-			return cmdline.UsageError{Err: fmt.Errorf("lock: %w", err)}
+			return cmdline.Usagef("lock: %w", err)
 		}
 		return nil
 	}
@@ -267,8 +267,8 @@ func (l *locker) whyTimedOut() error {
 func (l *locker) chooseGrace() error {
 	timeout := l.granted
 	if l.grace > timeout/maxGraceShare {
-		return cmdline.UsageError{Err: fmt.Errorf("lock: --grace %v needs a session timeout of at least %v, but the server granted %v; "+
-			"raise --timeout, and if necessary the servers' maxSessionTimeout", l.grace, l.grace*maxGraceShare, timeout)}
+		return cmdline.Usagef("lock: --grace %v needs a session timeout of at least %v, but the server granted %v; "+
+			"raise --timeout, and if necessary the servers' maxSessionTimeout", l.grace, l.grace*maxGraceShare, timeout)
 	}
 	l.job.Grace = cmp.Or(l.grace, timeout/graceShare)
 	return nil

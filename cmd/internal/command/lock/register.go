@@ -3,7 +3,6 @@ package lock
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 const registerLong = `Creates the ephemeral node PATH with the value DATA, runs the command, and deletes the node when the command exits.
@@ -53,7 +53,7 @@ func NewRegister() *cobra.Command {
 	drain := cmd.Flags().Duration("drain", 0, "on a signal to exit, delete the node first, and forward the signal after this time, such as 5s")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if *drain < 0 {
-			return cmdline.UsageError{Err: fmt.Errorf("register: invalid --drain %v: it must not be negative", *drain)}
+			return cmdline.Usagef("register: invalid --drain %v: it must not be negative", *drain)
 		}
 		return nil
 	}
@@ -115,10 +115,7 @@ func (v *invocation) drain(ctx context.Context, registration *recipes.Registrati
 	if err := registration.Close(limited); err != nil && ctx.Err() == nil {
 		v.print("could not delete the node before stopping the command: %s", explain(err))
 	}
-	select {
-	case <-time.After(period):
-	case <-ctx.Done():
-	}
+	_ = sleep.For(ctx, period)
 }
 
 // delayExit copies signals until ctx ends. It holds back the first signal that requests an exit until prepare has returned. A second

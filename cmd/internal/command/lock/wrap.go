@@ -22,6 +22,7 @@ import (
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"github.com/troupekeeper/troupe/server/tool/connect"
 	"github.com/troupekeeper/troupe/server/tool/screen"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // Exit codes besides those of the command. They avoid 1, which most commands use for their own failures.
@@ -66,7 +67,7 @@ func runE(t *target, operands string, run func(*invocation) error) func(*cobra.C
 	return func(cmd *cobra.Command, args []string) error {
 		v := &invocation{cmd: cmd, target: t}
 		if err := v.parse(operands, args); err != nil {
-			return cmdline.UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
+			return cmdline.Usagef("%s: %w", cmd.Name(), err)
 		}
 		var err error
 		if v.job.Path, err = Find(v.job.Args[0]); err != nil {
@@ -119,7 +120,7 @@ func (v *invocation) resolve() error {
 		_, _, err = client.ParseServers(v.target.Servers)
 	}
 	if err != nil {
-		return cmdline.UsageError{Err: fmt.Errorf("%s: %w", v.cmd.Name(), err)}
+		return cmdline.Usagef("%s: %w", v.cmd.Name(), err)
 	}
 	for _, note := range to.Notes {
 		v.notice("warning: %s", note)
@@ -167,9 +168,7 @@ func (v *invocation) dial(ctx context.Context, limit time.Duration) (*client.Con
 			return nil, err
 		}
 		cause = err
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
+		if sleep.For(ctx, delay) != nil {
 			return nil, cause
 		}
 	}

@@ -95,10 +95,10 @@ func NewCompare() *cobra.Command {
 func (c *compareRun) run() error {
 	o, err := c.options()
 	if err != nil {
-		return cmdline.UsageError{Err: fmt.Errorf("compare: %w", err)}
+		return cmdline.Usagef("compare: %w", err)
 	}
 	if o.From, err = c.loadCheckpoint(); err != nil {
-		return cmdline.UsageError{Err: fmt.Errorf("compare: %w", err)}
+		return cmdline.Usagef("compare: %w", err)
 	}
 	if o.From != nil {
 		c.doneBefore = o.From.Done
@@ -146,7 +146,7 @@ func (c *compareRun) options() (o Options, err error) {
 // walk runs the comparison and prints the result.
 func (c *compareRun) walk(ctx context.Context) error {
 	if err := c.saveCheckpoint(); err != nil { // fail now rather than after an hour of work
-		return cmdline.UsageError{Err: fmt.Errorf("compare: --resume: %w", err)}
+		return cmdline.Usagef("compare: --resume: %w", err)
 	}
 	err := c.comparison.Run(ctx)
 	c.terminal.Done()
@@ -160,7 +160,7 @@ func (c *compareRun) walk(ctx context.Context) error {
 		}
 		return outcome(&p)
 	case errors.Is(err, ErrNothing):
-		return cmdline.UsageError{Err: fmt.Errorf("compare: %w", errors.Join(err, c.removeCheckpoint()))}
+		return cmdline.Usagef("compare: %w", errors.Join(err, c.removeCheckpoint()))
 	}
 	saveErr := c.saveCheckpoint()
 	if errors.Is(err, ErrLimit) {

@@ -76,7 +76,7 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 		if errors.Is(err, connect.ErrInterrupted) {
 			return o, operate.Interrupted
 		}
-		return o, cmdline.UsageError{Err: fmt.Errorf("compare: %s: %w", letter, err)}
+		return o, cmdline.Usagef("compare: %s: %w", letter, err)
 	}
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	servers := set.String(serverFlag, "", "")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // exported describes a finished export. Its JSON form is read by scripts.
@@ -141,9 +142,6 @@ func (p *pace) rest(ctx context.Context) {
 	if !p.on {
 		return
 	}
-	select {
-	case <-time.After(time.Since(p.last)):
-	case <-ctx.Done():
-	}
+	_ = sleep.For(ctx, time.Since(p.last))
 	p.last = time.Now()
 }

@@ -3,6 +3,8 @@ package migrate
 import (
 	"sort"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 // Verdict is the result of comparing a node.
@@ -92,7 +94,7 @@ func (w *Walk) settle(t *Task, a, b *Node) {
 		return
 	}
 	w.sum.Nodes++
-	if masked(a.ACL) || masked(b.ACL) {
+	if subtree.IsMasked(a.ACL) || subtree.IsMasked(b.ACL) {
 		w.sum.HiddenACLs++
 	}
 	if x, y := a.failure(), b.failure(); x != nil || y != nil {

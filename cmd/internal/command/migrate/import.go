@@ -68,7 +68,7 @@ func (i *importRun) run(source string) error {
 	i.source = source
 	warnings, err := i.configure()
 	if err != nil {
-		return cmdline.UsageError{Err: fmt.Errorf("import: %w", err)}
+		return cmdline.Usagef("import: %w", err)
 	}
 	store := server.ImportStore(i.conf)
 	store.Import.Member, store.Import.RefusePartial = i.member, !i.partial

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 // Node is the result of reading a node on one side.
@@ -111,20 +112,10 @@ func owner(session int64) string {
 	return messages.SessionID(session).String()
 }
 
-// maskedPassword is what servers from 3.5 on return in place of a password hash to clients that may not change the ACL.
-const maskedPassword = ":x"
-
-// masked reports whether an ACL has hidden password hashes.
-func masked(list []messages.ACL) bool {
-	return slices.ContainsFunc(list, func(a messages.ACL) bool {
-		return a.ID.Scheme == messages.SchemeDigest && strings.HasSuffix(a.ID.ID, maskedPassword)
-	})
-}
-
 // sameACL reports whether two ACLs grant the same permissions, in any order. If one side hides password hashes, only the user names of
 // digest ids are compared.
 func sameACL(a, b []messages.ACL) bool {
-	hide := masked(a) || masked(b)
+	hide := subtree.IsMasked(a) || subtree.IsMasked(b)
 	x, y := rights(a, hide), rights(b, hide)
 	return slices.Equal(x, y)
 }

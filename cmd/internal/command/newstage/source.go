@@ -63,8 +63,8 @@ func findSource(ctx context.Context, named string, o origin) (source, error) {
 	if named != "" {
 		dir, err := filepath.Abs(named)
 		if err != nil || !isClone(dir) {
-			return source{}, cmdline.UsageError{Err: fmt.Errorf("invalid --source %s: it has no go.mod of the module %s; "+
-				"specify the top directory of a clone", named, troupeModule)}
+			return source{}, cmdline.Usagef("invalid --source %s: it has no go.mod of the module %s; "+
+				"specify the top directory of a clone", named, troupeModule)
 		}
 		return source{dir: dir}, nil
 	}
@@ -79,8 +79,8 @@ func findSource(ctx context.Context, named string, o origin) (source, error) {
 			return source{dir: dir}, nil
 		}
 	}
-	return source{}, cmdline.UsageError{Err: errors.New("cannot find Troupe's source code, which the new module needs: clone the " +
-		"repository, and pass the clone's directory with --source")}
+	return source{}, cmdline.Usagef("cannot find Troupe's source code, which the new module needs: clone the " +
+		"repository, and pass the clone's directory with --source")
 }
 
 // cloneAround returns the clone that contains an absolute path, or "" if there is none.

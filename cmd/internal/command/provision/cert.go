@@ -185,11 +185,11 @@ func (c *certCommand) issueClients(b *batch, names []string, _ []host) ([]holder
 	for _, name := range names {
 		h := holder{client, name}
 		if !clientName.MatchString(name) {
-			return nil, cmdline.UsageError{Err: fmt.Errorf("invalid client name %q: use up to 64 ASCII letters, digits and . _ @ -, and start "+
-				"with a letter or a digit", name)}
+			return nil, cmdline.Usagef("invalid client name %q: use up to 64 ASCII letters, digits and . _ @ -, and start "+
+				"with a letter or a digit", name)
 		}
 		if slices.Contains(holders, h) {
-			return nil, cmdline.UsageError{Err: fmt.Errorf("duplicate client name %q", name)}
+			return nil, cmdline.Usagef("duplicate client name %q", name)
 		}
 		if err := errors.Join(c.checkNew(h), b.addClient(name, issuer, trustStore, c.days, Now())); err != nil {
 			return nil, err
@@ -238,7 +238,7 @@ func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder,
 		holders = slices.DeleteFunc(holders, l.isRevoked)
 	}
 	if len(aliases) > 0 && !slices.ContainsFunc(holders, func(h holder) bool { return h.kind == member }) {
-		return nil, cmdline.UsageError{Err: errors.New("--alias applies only to members")}
+		return nil, cmdline.Usagef("--alias applies only to members")
 	}
 	for _, h := range holders {
 		issuer, err := loadCA(c.dir, h.kind)

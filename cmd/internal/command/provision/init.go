@@ -115,8 +115,8 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 		return cmdline.UsageError{Err: err}
 	}
 	if i.settings.ListenAll && len(hosts) > 1 && slices.ContainsFunc(hosts, host.loopback) {
-		return cmdline.UsageError{Err: errors.New("--listen-all cannot be used if one of several hosts is a loopback address: " +
-			"members on one machine would need the same ports")}
+		return cmdline.Usagef("--listen-all cannot be used if one of several hosts is a loopback address: " +
+			"members on one machine would need the same ports")
 	}
 	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
 	defer release()

@@ -117,11 +117,11 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 	case err != nil:
 		return cmdline.UsageError{Err: err}
 	case rotationSteps[step] == "":
-		return cmdline.UsageError{Err: fmt.Errorf("invalid step %q; allowed: trust, issue, finish", step)}
+		return cmdline.Usagef("invalid step %q; allowed: trust, issue, finish", step)
 	case kinds[0] != member && kinds[0] != client:
-		return cmdline.UsageError{Err: fmt.Errorf("invalid --ca %q; allowed: member, client", c.only)}
+		return cmdline.Usagef("invalid --ca %q; allowed: member, client", c.only)
 	case step != "issue" && cmd.Flags().Changed("days"):
-		return cmdline.UsageError{Err: errors.New("--days applies only to the step issue")}
+		return cmdline.Usagef("--days applies only to the step issue")
 	}
 	s, l, holders, err := c.load()
 	if err != nil {

@@ -61,7 +61,7 @@ func New() *cobra.Command {
 	omit := c.Flags().StringArray("skip-user", nil, "never move this `user`; repeatable")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *rate < 1 || *rate > 1000 {
-			return cmdline.UsageError{Err: fmt.Errorf("invalid --rate %d: must be between 1 and 1000", *rate)}
+			return cmdline.Usagef("invalid --rate %d: must be between 1 and 1000", *rate)
 		}
 		ctx, stop := operate.Context(c)
 		defer stop()

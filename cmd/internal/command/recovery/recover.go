@@ -1,9 +1,7 @@
 package recovery
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -81,11 +79,11 @@ func (c *command) run(args []string) error {
 	stopped := len(args)+len(c.dirs) > 0
 	switch {
 	case c.withdraw && (!stopped || len(c.with) > 0 || c.dryRun || c.loss != ""):
-		return cmdline.UsageError{Err: errors.New("recover: --withdraw takes only the data directory or zoo.cfg of a stopped server")}
+		return cmdline.Usagef("recover: --withdraw takes only the data directory or zoo.cfg of a stopped server")
 	case stopped:
 		return c.stopped(ctx, args)
 	case len(c.with) > 0:
-		return cmdline.UsageError{Err: errors.New("recover: --with requires the data directory of a stopped server")}
+		return cmdline.Usagef("recover: --with requires the data directory of a stopped server")
 	}
 	return c.running(ctx)
 }
@@ -160,7 +158,7 @@ func (c *command) agree(ctx context.Context, r *recovery.Report, word func() str
 	}
 	shown := r.Fingerprint()
 	fmt.Fprintf(c.cmd.ErrOrStderr(), "\nTo recover the ensemble, type %s: ", word())
-	if readLine(ctx) != word() {
+	if strings.TrimSpace(operate.ReadLine(ctx)) != word() {
 		return false, recovery.ErrImpossible
 	}
 	switch err := check(); {
@@ -172,21 +170,6 @@ func (c *command) agree(ctx context.Context, r *recovery.Report, word func() str
 		return false, recovery.ErrChanged
 	}
 	return true, nil
-}
-
-// readLine returns the next line of standard input, or "" after Ctrl-C.
-func readLine(ctx context.Context) string {
-	typed := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
-		typed <- strings.TrimSpace(line)
-	}()
-	select {
-	case line := <-typed:
-		return line
-	case <-ctx.Done():
-		return ""
-	}
 }
 
 const (

@@ -37,7 +37,7 @@ type dataDir struct {
 func (c *command) stopped(ctx context.Context, configs []string) error {
 	for _, id := range c.with {
 		if id < 1 || id > messages.MaxServerID {
-			return cmdline.UsageError{Err: fmt.Errorf("recover: invalid --with %d: server ids range from 1 to %d", id, messages.MaxServerID)}
+			return cmdline.Usagef("recover: invalid --with %d: server ids range from 1 to %d", id, messages.MaxServerID)
 		}
 	}
 	var dirs []*dataDir
@@ -56,8 +56,8 @@ func (c *command) stopped(ctx context.Context, configs []string) error {
 		}
 		dirs = append(dirs, f)
 		if i := slices.IndexFunc(dirs, func(o *dataDir) bool { return o.id == f.id }); dirs[i] != f {
-			return cmdline.UsageError{Err: fmt.Errorf("recover: %s and %s both belong to server %d: specify only "+
-				"one", dirs[i].data, f.data, f.id)}
+			return cmdline.Usagef("recover: %s and %s both belong to server %d: specify only "+
+				"one", dirs[i].data, f.data, f.id)
 		}
 	}
 	if c.withdraw {

@@ -20,15 +20,15 @@ import (
 // show prints the recovery report. If the next argument is true, no confirmation prompt follows, so the report also explains how to
 // proceed.
 func show(w io.Writer, r *recovery.Report, next bool) {
-	var stay, rejoin, lost []string
+	var stay, rejoin, lost []messages.ServerID
 	for _, s := range r.Servers {
-		switch id := strconv.Itoa(int(s.ID)); {
+		switch {
 		case s.Stays:
-			stay = append(stay, id)
+			stay = append(stay, s.ID)
 		case s.Rejoins:
-			rejoin = append(rejoin, id)
+			rejoin = append(rejoin, s.ID)
 		default:
-			lost = append(lost, id)
+			lost = append(lost, s.ID)
 		}
 	}
 	if r.Possible {
@@ -61,27 +61,20 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 	if r.Loss != "" {
 		fmt.Fprintf(w, "Given up with --accept-loss: the transactions %s.\n", text.Printable(r.Loss))
 	}
-	fmt.Fprintf(w, "After the recovery, %s will form the ensemble, with the data of server %d.", servers(stay), r.DataOf)
+	fmt.Fprintf(w, "After the recovery, %s will form the ensemble, with the data of server %d.", text.Servers(stay), r.DataOf)
 	if slices.ContainsFunc(r.Servers, func(s recovery.Server) bool { return s.ID == r.DataOf && s.Role == messages.Observer.String() }) {
 		_, _ = fmt.Fprintf(w, " Server %d is an observer and will become a voter.", r.DataOf)
 	}
 	if len(rejoin) > 0 {
-		fmt.Fprintf(w, " Then %s will copy that data and be added back. Until then, do not restore any files there.", servers(rejoin))
+		fmt.Fprintf(w, " Then %s will copy that data and be added back. Until then, do not restore any files there.", text.Servers(rejoin))
 	}
 	if len(lost) > 0 {
-		fmt.Fprintf(w, " The other servers cannot rejoin with their old data: %s.", strings.Join(lost, ", "))
+		fmt.Fprintf(w, " The other servers cannot rejoin with their old data: %s.", text.IDs(lost))
 	}
 	fmt.Fprintln(w)
 	if next {
 		fmt.Fprintln(w, "Nothing was changed. To recover, run the command without --dry-run on a terminal, or with --yes.")
 	}
-}
-
-func servers(ids []string) string {
-	if len(ids) == 1 {
-		return "server " + ids[0]
-	}
-	return "servers " + strings.Join(ids, ", ")
 }
 
 // row returns the table cells for a server.

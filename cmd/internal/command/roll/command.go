@@ -55,7 +55,7 @@ func New() *cobra.Command {
 	cmd.Flags().DurationVar(&wait, "wait", 10*time.Minute, "how long to wait for each member to be back in sync")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if wait <= 0 {
-			return cmdline.UsageError{Err: fmt.Errorf("invalid --wait %v: must be greater than 0", wait)}
+			return cmdline.Usagef("invalid --wait %v: must be greater than 0", wait)
 		}
 		ctx, stop := operate.Context(cmd)
 		defer stop()

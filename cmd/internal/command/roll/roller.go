@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/screen"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // pollInterval is the time between requests for the ensemble's state.
@@ -304,10 +305,8 @@ func (r *roller) until(ctx context.Context, attempt func() error) error {
 			fmt.Fprintf(r.waits, "still waiting: %v\n", err)
 			reported = now
 		}
-		select {
-		case <-time.After(r.interval):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := sleep.For(ctx, r.interval); err != nil {
+			return err
 		}
 	}
 }

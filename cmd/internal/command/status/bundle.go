@@ -22,8 +22,8 @@ import (
 // writeBundle writes a support bundle and reports its progress on standard error.
 func (c *command) writeBundle(ctx context.Context) error {
 	if userfile.IsStdout(c.bundle) && screen.Width(c.cmd.OutOrStdout()) > 0 {
-		return cmdline.UsageError{Err: errors.New("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
-			"| …")}
+		return cmdline.Usagef("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
+			"| …")
 	}
 	// A bundle records a moment that cannot be captured again, so a new one does not supersede it.
 	target := userfile.Target{

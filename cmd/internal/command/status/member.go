@@ -34,7 +34,7 @@ func find(r *status.Report, name string) (*status.Member, error) {
 			}
 		}
 	}
-	return nil, cmdline.UsageError{Err: fmt.Errorf("status: unknown member %q: the members are %s", name, strings.Join(all, ", "))}
+	return nil, cmdline.Usagef("status: unknown member %q: the members are %s", name, strings.Join(all, ", "))
 }
 
 // showMember prints the details of the member given on the command line.

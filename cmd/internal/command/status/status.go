@@ -2,7 +2,6 @@ package status
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"strings"
@@ -85,11 +84,11 @@ func New() *cobra.Command {
 func (c *command) run() error {
 	switch {
 	case c.bundle != "" && (c.watch || c.JSON || c.member != ""):
-		return cmdline.UsageError{Err: errors.New("--bundle covers all members and cannot be combined with --watch, --json or a member argument")}
+		return cmdline.Usagef("--bundle covers all members and cannot be combined with --watch, --json or a member argument")
 	case c.bundle != "" && c.actors:
-		return cmdline.UsageError{Err: errors.New("--bundle cannot be combined with --actors")}
+		return cmdline.Usagef("--bundle cannot be combined with --actors")
 	case c.every <= 0:
-		return cmdline.UsageError{Err: errors.New("--every must be greater than 0, for example 2s")}
+		return cmdline.Usagef("--every must be greater than 0, for example 2s")
 	}
 	c.target = operate.Target(c.cmd)
 	ctx, cancel := operate.Context(c.cmd)

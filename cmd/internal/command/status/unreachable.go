@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -28,8 +27,7 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 		return operate.Interrupted
 	}
 	out := c.cmd.ErrOrStderr()
-	var refused *adminport.Error
-	if errors.As(err, &refused) && (refused.Status == http.StatusUnauthorized || refused.Status == http.StatusForbidden) {
+	if adminport.Denied(err) {
 		login := " --auth digest:USER"
 		if strings.Contains(c.target, " --auth ") { // the command prompts for the password again
 			login = ""

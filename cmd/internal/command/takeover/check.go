@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/feature/takeover"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // Stage indicates how far the migration has progressed.
@@ -73,10 +74,8 @@ func (m *migration) awaitSync(ctx context.Context) (r *takeover.Report, times ma
 		if enough || time.Since(begun) > syncTimeout {
 			return r, times, nil
 		}
-		select {
-		case <-time.After(syncCheckInterval):
-		case <-ctx.Done():
-			return nil, nil, ctx.Err()
+		if err := sleep.For(ctx, syncCheckInterval); err != nil {
+			return nil, nil, err
 		}
 	}
 }

@@ -80,7 +80,7 @@ func (c *command) run() error {
 	var zxid takeover.Zxid
 	if c.zxid != "" {
 		if err := zxid.UnmarshalText([]byte(c.zxid)); err != nil {
-			return cmdline.UsageError{Err: fmt.Errorf("--zxid %w", err)}
+			return cmdline.Usagef("--zxid %w", err)
 		}
 	}
 	ctx, stop := operate.Context(c.cmd)

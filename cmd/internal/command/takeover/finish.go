@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/server/feature/takeover"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 // undo lets ZooKeeper resume, provided that a majority of its voters is still alive.
@@ -46,9 +47,7 @@ func (m *migration) thaw(ctx context.Context, members []zkMember) error {
 		if err == nil || !slices.ContainsFunc(m.probeAll(ctx, members, fastProbeTimeout), func(s Sight) bool { return s.Presence != Answers }) {
 			return nil
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if sleep.For(ctx, pause) != nil {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 	}
@@ -96,9 +95,7 @@ func (m *migration) checkStaysDown(ctx context.Context) error {
 		if err := checkDown(m.probeAll(ctx, m.members, probeTimeout)); err != nil && ctx.Err() == nil {
 			return err
 		}
-		select {
-		case <-time.After(restartPollInterval):
-		case <-ctx.Done():
+		if sleep.For(ctx, restartPollInterval) != nil {
 			fmt.Fprintln(m.out, "interrupted before verifying that ZooKeeper stays down: run troupe takeover again")
 			return operate.Interrupted
 		}

@@ -3,7 +3,6 @@ package takeover
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -131,20 +130,20 @@ func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
 	reported := reportedMembers(r)
 	if flag == "" {
 		if len(reported) == 0 || slices.ContainsFunc(reported, func(k zkMember) bool { return k.Client == "" }) {
-			return nil, cmdline.UsageError{Err: errors.New("ZooKeeper does not report the client addresses of all its members: specify them with " +
-				"--zookeeper HOST:PORT,HOST:PORT,…")}
+			return nil, cmdline.Usagef("ZooKeeper does not report the client addresses of all its members: specify them with " +
+				"--zookeeper HOST:PORT,HOST:PORT,…")
 		}
 		return reported, nil
 	}
 	addresses, chroot, err := client.ParseServers(flag)
 	if err != nil || chroot != "" {
-		return nil, cmdline.UsageError{Err: fmt.Errorf("--zookeeper %q: expected host:port[,host:port…], for example zk1:2181", flag)}
+		return nil, cmdline.Usagef("--zookeeper %q: expected host:port[,host:port…], for example zk1:2181", flag)
 	}
 	var list []zkMember
 	for _, address := range addresses {
 		if slices.ContainsFunc(reported, func(t zkMember) bool { return t.Peer == address }) {
-			return nil, cmdline.UsageError{Err: fmt.Errorf("--zookeeper %s: that is ZooKeeper's quorum port: specify its client port "+
-				"(clientPort)", address)}
+			return nil, cmdline.Usagef("--zookeeper %s: that is ZooKeeper's quorum port: specify its client port "+
+				"(clientPort)", address)
 		}
 		k := zkMember{Client: address, Votes: true}
 		if i := slices.IndexFunc(reported, func(t zkMember) bool { return t.Client == address }); i >= 0 {
@@ -153,8 +152,8 @@ func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
 		list = append(list, k)
 	}
 	if len(list) < len(reported) {
-		return nil, cmdline.UsageError{Err: fmt.Errorf("--zookeeper lists %s, but ZooKeeper reports %d: list all of them, because an omitted "+
-			"member would keep running", text.Plural(len(list), "member"), len(reported))}
+		return nil, cmdline.Usagef("--zookeeper lists %s, but ZooKeeper reports %d: list all of them, because an omitted "+
+			"member would keep running", text.Plural(len(list), "member"), len(reported))
 	}
 	return list, nil
 }

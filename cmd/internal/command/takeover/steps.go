@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/feature/takeover"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 const (
@@ -108,9 +109,7 @@ func until(ctx context.Context, missing func() error) error {
 		if err == nil || errors.As(err, new(finalError)) {
 			return err
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if sleep.For(ctx, pollInterval) != nil {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/feature/trace"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
 const (
@@ -41,9 +42,7 @@ func (o *options) follow(ctx context.Context, c *cobra.Command, query url.Values
 	l := &live{printer: p, query: query, length: o.duration}
 	for {
 		err := ensemble.Call(ctx, func(port *adminport.Port) error { return l.stream(ctx, port) })
-		var refusal *adminport.Error
-		denied := errors.Is(err, messages.ErrAuthFailed) ||
-			(errors.As(err, &refusal) && (refusal.Status == http.StatusUnauthorized || refusal.Status == http.StatusForbidden))
+		denied := errors.Is(err, messages.ErrAuthFailed) || adminport.Denied(err)
 		switch {
 		case p.err != nil:
 			return p.err
@@ -58,10 +57,7 @@ func (o *options) follow(ctx context.Context, c *cobra.Command, query url.Values
 			text := fmt.Sprintf("the trace is interrupted until one of the named servers responds: %v", err)
 			p.print(&trace.Event{Type: trace.Missing, Time: time.Now().UnixMilli(), Text: text})
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(reconnectInterval):
-		}
+		_ = sleep.For(ctx, reconnectInterval)
 	}
 }
 

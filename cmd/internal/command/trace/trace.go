@@ -72,9 +72,9 @@ func (o *options) run(c *cobra.Command) error {
 	case err != nil:
 		return cmdline.UsageError{Err: err}
 	case o.duration < 0:
-		return cmdline.UsageError{Err: errors.New("--for must not be negative")}
+		return cmdline.Usagef("--for must not be negative")
 	case o.from != "" && o.duration > 0:
-		return cmdline.UsageError{Err: errors.New("--for applies only to a live trace, not to --from")}
+		return cmdline.Usagef("--for applies only to a live trace, not to --from")
 	}
 	ctx, cancel := operate.Context(c)
 	defer cancel()

@@ -40,8 +40,6 @@ func New() *cobra.Command {
 	return c
 }
 
-func usage(err error) error { return cmdline.UsageError{Err: err} }
-
 func newList() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the users and their subtrees", Example: "  troupe user list --json", Args: cobra.NoArgs}
 	f := operate.Add(c, false)
@@ -93,7 +91,7 @@ func newChange(action, short, done string) *cobra.Command {
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		change.Name = args[0]
 		if err := cmp.Or(check(cmd, &change), subtrees.parse(change)); err != nil {
-			return usage(err)
+			return cmdline.UsageError{Err: err}
 		}
 		if len(subtrees.paths()) > 0 {
 			return subtrees.run(stdin)
@@ -142,7 +140,7 @@ func addPassword(cmd *cobra.Command, change *users.Change, stdin bool) error {
 		change.Password, err = users.NewPassword(change.Name, password)
 	}
 	if err != nil {
-		return usage(err)
+		return cmdline.UsageError{Err: err}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
+	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 func getACLCommand() *Command {
@@ -132,9 +133,9 @@ func parseACL(text string) ([]messages.ACL, error) {
 			entry += ","
 			continue
 		}
-		perms, err := parsePerms(entry[last+1:])
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", entry, err)
+		perms, invalid, ok := subtree.ParsePerms(entry[last+1:])
+		if !ok {
+			return nil, fmt.Errorf("%s: Unknown perm type: %c (the letters are c, d, r, w and a)", entry, invalid)
 		}
 		id := messages.Identity{Scheme: strings.TrimSpace(entry[:first]), ID: entry[first+1 : last]}
 		list = append(list, messages.ACL{Perms: perms, ID: id})
@@ -144,16 +145,4 @@ func parseACL(text string) ([]messages.ACL, error) {
 		return nil, fmt.Errorf("%s does not have the form scheme:id:perm", strings.TrimSuffix(entry, ","))
 	}
 	return list, nil
-}
-
-func parsePerms(letters string) (messages.Perm, error) {
-	var perms messages.Perm
-	for _, l := range letters {
-		bit := strings.IndexRune("rwcda", l) // in the order of the permission bits
-		if bit < 0 {
-			return 0, fmt.Errorf("Unknown perm type: %c (the letters are c, d, r, w and a)", l)
-		}
-		perms |= 1 << bit
-	}
-	return perms, nil
 }

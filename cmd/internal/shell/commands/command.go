@@ -150,5 +150,5 @@ func (c *Command) missingArguments() error { return cmdline.UsageError{Err: erro
 
 // Misuse returns a usage error for arguments that the command does not accept.
 func (a Arguments) Misuse(format string, args ...any) error {
-	return cmdline.UsageError{Err: fmt.Errorf("%s\nusage: %s", fmt.Sprintf(format, args...), a.cmd.Line())}
+	return cmdline.Usagef("%s\nusage: %s", fmt.Sprintf(format, args...), a.cmd.Line())
 }
