@@ -231,7 +231,7 @@ func TestABatchFromATimerOrAnotherStageCannotHurtTheServer(t *testing.T) {
 		s.Settle()
 	}
 	send(messageBatch{"a", "b"})
-	if want := []string{"*actor.Started", "a", "b", "e2e_test.messageBatch"}; !slices.Equal(got, want) {
+	if want := []string{"*actor.Started", "a", "b", "tests_test.messageBatch"}; !slices.Equal(got, want) {
 		t.Errorf("received %q, want %q", got, want)
 	}
 	send(brokenBatch{})

@@ -44,7 +44,7 @@ func (f *FloodFailures) add(n int, err error) {
 	f.First = cmp.Or(f.First, err)
 }
 
-// Run measures a quiet client during the flood l. All clients connect to the first server of cfg, which must have the keys of cfg.
+// RunFlood measures a quiet client during the flood l. All clients connect to the first server of cfg, which must have the keys of cfg.
 func RunFlood(ctx context.Context, cfg load.Config, l Flood) (*FloodResult, error) {
 	cfg.Servers, cfg.Sessions, cfg.Window = cfg.Servers[:1], l.sessions, l.window
 	f := &flood{

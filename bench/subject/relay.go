@@ -34,7 +34,7 @@ type chunk struct {
 	ends *block
 }
 
-// Start relays the connections to one address to a target. The function stop closes them all, and waits until they have ended.
+// StartRelay relays the connections to one address to a target. The function stop closes them all, and waits until they have ended.
 func StartRelay(address, target string, roundTrip time.Duration) (stop func(), err error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {

@@ -62,7 +62,7 @@ func TestReference(t *testing.T) {
 	}
 }
 
-// composed lists the codes that the packages jobs and memory assemble at run time.
+// composed lists the codes that the packages monitor and memory assemble at run time.
 var composed = strings.Fields("snapshot_failing purge_failing sync_learner_failing watch_memory_low watch_memory_full " +
 	"session_memory_low session_memory_full")
 

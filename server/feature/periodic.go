@@ -44,7 +44,7 @@ type Task struct {
 // tick starts a run.
 type tick struct{}
 
-// Start spawns the task's actor, which runs until Stop.
+// StartTask spawns the task's actor, which runs until Stop.
 func StartTask(rt *engine.Runtime, o TaskOptions) *Task {
 	t := &Task{o: o, rt: rt, running: make(chan struct{}, 1)}
 	t.ctx, t.cancel = context.WithCancel(context.Background())

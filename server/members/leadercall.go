@@ -27,7 +27,7 @@ func (e transientError) Unwrap() error { return e.error }
 func Transient(err error) error { return transientError{err} }
 
 // CallLeader runs call with the id that leader returns, which is 0 if no leader is known. An attempt is canceled when another leader is
-// known. It is repeated for a few seconds if its error is Transient or the leader has changed. Do returns the result of the last attempt.
+// known. It is repeated for a few seconds if its error is Transient or the leader has changed. It returns the result of the last attempt.
 //
 // The context of a successful attempt lasts as long as ctx, so that the result may be a stream. The caller must therefore end ctx.
 func CallLeader[T any](

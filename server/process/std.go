@@ -7,15 +7,15 @@ import (
 	"syscall"
 )
 
-// Stderr returns the Writer for standard error. All parts of a server share it, so that their lines keep their order. After the first
+// Stderr returns the OutputWriter for standard error. All parts of a server share it, so that their lines keep their order. After the first
 // call, SIGPIPE no longer kills the process when the reader of standard output or standard error exits.
 var Stderr = sync.OnceValue(func() *OutputWriter {
 	signal.Ignore(syscall.SIGPIPE)
 	return NewOutputWriter(keptOpen{os.Stderr})
 })
 
-// Stdout returns the Writer for standard output. It is the same Writer as Stderr if both refer to the same file. It also ignores
-// SIGPIPE.
+// Stdout returns the OutputWriter for standard output. It is the same OutputWriter as Stderr if both refer to the same file. It also
+// ignores SIGPIPE.
 var Stdout = sync.OnceValue(func() *OutputWriter {
 	stderr := Stderr()
 	out, _ := os.Stdout.Stat()

@@ -45,7 +45,7 @@ type OutputWriter struct {
 	spare []byte
 }
 
-// NewOutputWriter starts a Writer for out. Close stops it and closes out.
+// NewOutputWriter starts an OutputWriter for out. Close stops it and closes out.
 func NewOutputWriter(out io.WriteCloser) *OutputWriter {
 	w := &OutputWriter{out: out, report: plainReport, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 	go w.run()

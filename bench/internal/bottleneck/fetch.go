@@ -32,7 +32,7 @@ type actorStats struct {
 	} `json:"actors"`
 }
 
-// requestTimeout limits each admin request. The server responds from memory.
+// fetchTimeout limits each admin request. The server responds from memory.
 const fetchTimeout = 10 * time.Second
 
 func get(ctx context.Context, p *adminport.Port, path string, query url.Values, document any) error {

@@ -45,7 +45,7 @@ func WithLogin(ctx context.Context, name, flags string) context.Context {
 	return context.WithValue(cmp.Or(ctx, context.Background()), loginKey{name}, flags)
 }
 
-// Login returns the flags that WithLogin has stored for a named context, or "".
+// LoginOf returns the flags that WithLogin has stored for a named context, or "".
 func LoginOf(ctx context.Context, name string) string {
 	flags, _ := ctx.Value(loginKey{name}).(string)
 	return flags

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 )
 
-// Story is what the members know about one session.
+// SessionStory is what the members know about one session.
 type SessionStory struct {
 	Session   string   `json:"session"`
 	Users     []string `json:"users"`

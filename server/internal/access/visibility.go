@@ -32,8 +32,8 @@ const (
 	absent
 )
 
-// New returns the filter for a caller. An admin sees everything. If view is nil, the ACLs are unknown, and other callers see no names.
-// A nil registry means that the server has no access control.
+// NewFilter returns the filter for a caller. An admin sees everything. If view is nil, the ACLs are unknown, and other callers see no
+// names. A nil registry means that the server has no access control.
 func NewFilter(view *actors.View, registry *auth.Registry, caller Caller) *Filter {
 	return &Filter{view: view, auth: registry, caller: caller, nodes: map[string]state{}}
 }

@@ -19,13 +19,13 @@ type QueryWords struct {
 	Name  string // a substring of the node's name, or a path.Match pattern for the whole name
 	Value string // a substring of the value
 	Owner string // the session of an ephemeral, such as 0x1000a2b3c4d0001
-	Least string // Least and Most bound the size of the value; see Size
+	Least string // Least and Most bound the size of the value; see ParseSize
 	Most  string
-	Newer string // the value was written within this age; see Age
+	Newer string // the value was written within this age; see ParseAge
 	Older string // the value is older than this age
 }
 
-// QueryError reports an invalid field of Words.
+// QueryError reports an invalid field of QueryWords.
 type QueryError struct {
 	Field string // the field name, in lower case
 	Err   error  // describes the invalid value and what is allowed

@@ -9,7 +9,7 @@ const (
 	burst = 20 * time.Millisecond
 )
 
-// pace limits the number of nodes read per second.
+// readPace limits the number of nodes read per second.
 type readPace struct {
 	rate   float64 // nodes per second; 0 means no limit
 	credit float64 // number of nodes that may be requested now
