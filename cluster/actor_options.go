@@ -76,10 +76,9 @@ type Options struct {
 	ElectionSilence time.Duration // for which a member may be silent on it, 1.5 s or more; 0: 2 s
 	LeaderDial      time.Duration // for which a learner tries to connect to an elected leader; 0: 1.5 s
 
-	NotifyMin    time.Duration
-	NotifyMax    time.Duration
-	FinalizeWait time.Duration // 0: 50 ms
-	LastCounter  uint32        // transactions of an epoch after which the next one begins; 0: shortly before there are no more
+	NotifyMin   time.Duration
+	NotifyMax   time.Duration
+	LastCounter uint32 // transactions of an epoch after which the next one begins; 0: shortly before there are no more
 
 	// Alone says that this server is its ensemble's only member and shall look like a server that runs alone, which it is after a restart.
 	Alone bool

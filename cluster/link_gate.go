@@ -22,10 +22,12 @@ func (g *linkGate) Credentials() *messages.Credentials { return g.own.Load().Cre
 func (g *linkGate) JoinToken() string { return g.m.JoinToken }
 
 // Check implements link.Gate.
-func (g *linkGate) Check(other *messages.Credentials) error {
+func (g *linkGate) Check(other *messages.Credentials) (err error) {
 	own := g.own.Load()
-	err := roster.Check(own.Credentials, other)
-	g.m.post(peer.ServerMet{Credentials: other, Err: err})
+	if other != nil {
+		err = roster.Check(own.Credentials, other)
+		g.m.post(peer.ServerMet{Credentials: other, Err: err})
+	}
 	if err == nil && own.Barred != "" {
 		err = errors.New(own.Barred)
 	}

@@ -100,9 +100,6 @@ func (m *member) electionOptions() election.Options {
 	if m.NotifyMax > 0 {
 		o.MaxNotificationMs = m.NotifyMax.Milliseconds()
 	}
-	if m.FinalizeWait > 0 {
-		o.FinalizeWaitMs = m.FinalizeWait.Milliseconds()
-	}
 	// A later process uses higher rounds than an earlier one, so that no server mistakes an old notification for a new one.
 	o.FirstRound = m.Self.Incarnation
 	o.SyncLimitMs = m.Tick.Milliseconds() * int64(m.SyncLimit)

@@ -10,9 +10,8 @@ import (
 type UnresolvedName struct {
 	Server  messages.ServerID
 	Host    string
-	Problem string        // the error of the last lookup
-	Age     time.Duration // how long lookups have been failing
-	Cached  []string      // the last known addresses, which this server uses meanwhile; empty if the name has never resolved
+	Problem string   // the error of the last lookup
+	Cached  []string // the last known addresses, which this server uses meanwhile; empty if the name has never resolved
 }
 
 // pendingLookupLimit is how long the first lookup of a name may run before the name counts as unresolved.
@@ -27,7 +26,7 @@ func (b *StatusBoard) UnresolvedNames() (unresolved []UnresolvedName) {
 	for _, m := range peer.Members.Members {
 		for _, at := range m.Addresses {
 			if r := names.Peek(at.Host); r.Err != nil && (!r.Pending || r.Age >= pendingLookupLimit) {
-				unresolved = append(unresolved, UnresolvedName{Server: m.ID, Host: at.Host, Problem: r.Err.Error(), Age: r.Age, Cached: r.Values})
+				unresolved = append(unresolved, UnresolvedName{Server: m.ID, Host: at.Host, Problem: r.Err.Error(), Cached: r.Values})
 			}
 		}
 	}

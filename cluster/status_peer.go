@@ -11,8 +11,6 @@ type (
 	RoleEnd = peer.RoleEnd
 	// KeeperBlocker is a member that keeps the ensemble from using ClickHouse Keeper's extensions.
 	KeeperBlocker = peer.KeeperBlocker
-	// Exclusion explains why a server does not vote or serve.
-	Exclusion = peer.Exclusion
 	// ExclusionKind classifies an Exclusion.
 	ExclusionKind = peer.ExclusionKind
 )

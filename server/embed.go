@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -24,14 +23,13 @@ import (
 
 // EmbedOptions say what Embed starts. The zero value is one server in memory.
 type EmbedOptions struct {
-	Servers   int                          // that vote; 0 means 1
-	Observers int                          // beside them
-	Dir       string                       // folder for their data, one below it for each server; "": in memory
-	Keys      map[string]string            // keys of zoo.cfg, for all servers
-	Stages    []custom.Spec                // that run beside those that the key stages names
-	Log       zerolog.Logger               // the zero value writes nothing
-	Change    func(n int, o *Options)      // is shown what each server, counted from 1, is made from; may be nil
-	Listen    func() (net.Listener, error) // finds free ports; nil: of 127.0.0.1
+	Servers   int                     // that vote; 0 means 1
+	Observers int                     // beside them
+	Dir       string                  // folder for their data, one below it for each server; "": in memory
+	Keys      map[string]string       // keys of zoo.cfg, for all servers
+	Stages    []custom.Spec           // that run beside those that the key stages names
+	Log       zerolog.Logger          // the zero value writes nothing
+	Change    func(n int, o *Options) // is shown what each server, counted from 1, is made from; may be nil
 }
 
 // Embedded is a server, or an ensemble, inside of this program: on free ports of the loopback interface, in memory or on disk.
@@ -75,7 +73,7 @@ func Embed(ctx context.Context, o EmbedOptions) (*Embedded, error) {
 
 func newEmbedded(o EmbedOptions) (*Embedded, error) {
 	n := o.Servers + o.Observers
-	ports, release, err := embedPorts(o, 3*n)
+	ports, release, err := freeport.Reserve(3 * n)
 	if err != nil {
 		return nil, err
 	}
@@ -113,21 +111,6 @@ func newEmbedded(o EmbedOptions) (*Embedded, error) {
 		e.configs, e.disks = append(e.configs, conf), append(e.disks, fsys)
 	}
 	return e, nil
-}
-
-func embedPorts(o EmbedOptions, n int) (ports []int, release func(), err error) {
-	if o.Listen == nil {
-		return freeport.Reserve(n)
-	}
-	for range n {
-		l, err := o.Listen()
-		if err != nil {
-			return nil, nil, fmt.Errorf("find a free port: %w", err)
-		}
-		defer l.Close() // all of them at the end, so that none is found twice
-		ports = append(ports, l.Addr().(*net.TCPAddr).Port)
-	}
-	return ports, func() {}, nil
 }
 
 func (e *Embedded) startAll(ctx context.Context) error {

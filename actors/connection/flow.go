@@ -114,13 +114,3 @@ func (p *pressure) intake() intakeMode {
 	}
 	return intakeStop
 }
-
-// Pause reports whether a connection with the smallest share should stop reading. outstanding counts the unanswered requests of the whole
-// server, and pending the bytes of output that the client has not taken.
-func (c *Conn) Pause(outstanding int64, pending int) bool {
-	p := pressure{
-		mustWait: c.inputWaits(), backedUp: pending > c.opts.PendingOutput,
-		forwarded: c.outstanding, share: fewRequests, unused: c.opts.OutstandingLimit - outstanding,
-	}
-	return p.intake() != intakeRead
-}

@@ -175,8 +175,8 @@ func (a *requestActor) Receive(ctx actor.Context) {
 	}
 }
 
-// guardCodecs rejects the writes whose codec this server lacks, because the leader may run a release that ignores the record of codecs.
-// Otherwise prep checks them.
+// guardCodecs rejects the writes whose codec this server lacks, so that it refuses the codec's subtree for writes as well as for reads.
+// On a leader, prep checks them.
 func (a *requestActor) guardCodecs(items []messages.Request) {
 	isWrite := func(r messages.Request) bool { return r.Op.IsWrite() }
 	if a.env.Role == stage.RoleLeader || a.env.Role == stage.RoleStandalone || !slices.ContainsFunc(items, isWrite) {

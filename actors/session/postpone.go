@@ -21,7 +21,7 @@ const (
 	overloadLinger = 3 * time.Second
 	// An outage counts from a third of the shortest usual timeout, which is two ticks, and at the earliest from minOutageMs.
 	minOutageMs = 500
-	// overloadMark in a learner's report means that the learner is overloaded. No session has this id, so older leaders ignore it.
+	// overloadMark in a learner's report means that the learner is overloaded. No session has this id.
 	overloadMark messages.SessionID = 0
 )
 

@@ -27,10 +27,6 @@ type ActorOptions struct {
 	Contact func(id messages.ServerID, up bool)
 	// TimedOut, if not nil, is called instead of Contact for a link that is lost although neither side closed it.
 	TimedOut func(id messages.ServerID)
-	// Elsewhere, if not nil, is called immediately before each LeaderElsewhere is sent to the peer actor.
-	Elsewhere func(leader messages.ServerID)
-	// Withdrawing, if not nil, is called immediately before each Withdrawn is sent to the peer actor.
-	Withdrawing func()
 	// Present is called when a server starts to take part in elections or changes its membership, and with "" when it stops. It may be nil.
 	Present func(id messages.ServerID, members string)
 }
@@ -198,9 +194,6 @@ func (a *electionActor) do(ctx actor.Context, out Output) {
 		}
 	}
 	if out.withdrawn {
-		if a.o.Withdrawing != nil {
-			a.o.Withdrawing()
-		}
 		ctx.Send(a.o.Peer, Withdrawn{})
 	}
 	if out.Newer != nil {
@@ -222,9 +215,6 @@ func (a *electionActor) do(ctx actor.Context, out Output) {
 		ctx.Send(a.o.Peer, *out.Mixed)
 	}
 	if out.Elsewhere != nil {
-		if a.o.Elsewhere != nil {
-			a.o.Elsewhere(out.Elsewhere.Leader)
-		}
 		ctx.Send(a.o.Peer, *out.Elsewhere)
 	}
 	if a.timer != nil {

@@ -56,7 +56,6 @@ type linkActor struct {
 
 	deadline, ticks engine.Timer
 	inHand          []byte    // what WriteRest writes
-	below           int       // AskRoom + 1; 0: nobody asks
 	queue           *Queue    // nil: nobody measures
 	queued          int64     // messages since the last write, …
 	since           int64     // … of which the first came then, monotonic microseconds
@@ -103,8 +102,6 @@ func (a *linkActor) Receive(ctx actor.Context) {
 		a.close(ctx, m.Reason)
 	case Packed:
 		a.put(ctx, a.core.PutFrames(m.Frames))
-	case AskRoom:
-		a.below = m.Below + 1
 	case linkTick:
 		a.tick(ctx)
 	case linkLate:
@@ -364,10 +361,6 @@ func (a *linkActor) flush(ctx actor.Context) {
 		if a.core.opts.KeepAliveEvery > 0 {
 			a.core.said = a.rt.Clock.MonoUs()
 		}
-	}
-	if a.below > 0 && a.owner != nil && a.core.Waiting() < a.below {
-		a.below = 0
-		ctx.Send(a.owner, HasRoom{Link: ctx.Self()})
 	}
 }
 

@@ -34,11 +34,10 @@ func DefaultListenerOptions() ListenerOptions {
 
 type (
 	// SetTarget tells a peer listener whom to offer the links of a purpose from now on: Target gets Accepted. Without a
-	// Target, and when it has ended, they are rejected, and the other side is told Rejection (there is a text for "").
+	// Target, and when it has ended, they are rejected.
 	SetTarget struct {
-		Purpose   messages.Purpose
-		Target    *actor.PID
-		Rejection string
+		Purpose messages.Purpose
+		Target  *actor.PID
 	}
 	linkConnected struct{ transport engine.Transport }
 	acceptFailed  struct{ err error }
@@ -160,12 +159,10 @@ func (a *listenerActor) greeted(ctx actor.Context, m linkGreeted) {
 
 // rejection is what a server is told that nobody waits for.
 func (a *listenerActor) rejection(p messages.Purpose) string {
-	switch text := a.kept.targets[p].Rejection; {
-	case text != "":
-		return text
-	case p == messages.ForLearning:
+	switch p {
+	case messages.ForLearning:
 		return fmt.Sprintf("server %d is not the leader", a.self.ID)
-	case p == messages.ForCalls:
+	case messages.ForCalls:
 		return fmt.Sprintf("server %d does not accept calls on this port", a.self.ID)
 	}
 	return fmt.Sprintf("server %d is not currently taking part in elections", a.self.ID)

@@ -20,7 +20,7 @@ type (
 	Up struct {
 		Link *actor.PID
 		Peer messages.Hello
-		// Credentials are the other side's; nil on a link for calls, and on one without a Gate.
+		// Credentials are the other side's; nil on a link for calls, on one without a Gate, and for a candidate.
 		Credentials *messages.Credentials
 	}
 	// Down is a link's last message to its owner, sent exactly once, also when the link never came up (then without a
@@ -62,11 +62,6 @@ type (
 	// Packed is messages that pack.Encode has made frames of, for who sends the same to several links. Nobody may
 	// change the bytes afterwards.
 	Packed struct{ Frames []byte }
-	// AskRoom asks for a HasRoom as soon as no more than Below bytes wait to be written: who has more to send than
-	// the output limit can so send it piece by piece.
-	AskRoom struct{ Below int }
-	// HasRoom answers AskRoom.
-	HasRoom struct{ Link *actor.PID }
 )
 
 // Dial is what a link that dials needs to know.

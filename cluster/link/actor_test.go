@@ -154,37 +154,20 @@ func TestLinkThatBreaksBeforeItIsAdopted(t *testing.T) {
 	}
 }
 
-func TestLinkTellsWhenThereIsRoom(t *testing.T) {
-	w := linktest.NewWorld(t, 0)
-	w.Net.Buffer = 1000
-	_, b, toA, _ := linked(w, link.LearningOptions())
-	w.Net.Stall("s2", "s1")
-	b.Tell(toA, messages.SnapChunk{Records: make([]byte, 10_000)})
-	b.Tell(toA, link.AskRoom{Below: 2000})
-	w.Steps.Settle()
-	if got := b.Take(); len(got) > 0 {
-		t.Fatal(got)
-	}
-	w.Net.Heal("s2", "s1")
-	w.Steps.Settle()
-	if got := b.Take(); len(got) != 1 || got[0] != any(link.HasRoom{Link: toA}) {
-		t.Fatal(got)
-	}
-}
-
 func TestLinkIsRefusedWithAReason(t *testing.T) {
 	w := linktest.NewWorld(t, 1)
 	a, b := w.Start(1, 11, link.DefaultListenerOptions(), linktest.Adopt), w.Start(2, 22, link.DefaultListenerOptions(), nil)
 	w.Steps.Settle()
 	a.Tell(a.Listener, link.SetTarget{Purpose: messages.ForLearning})
-	a.Tell(a.Listener, link.SetTarget{Purpose: messages.ForElection, Rejection: "no elections on Sundays"})
+	a.Tell(a.Listener, link.SetTarget{Purpose: messages.ForElection})
 	for _, c := range []struct {
 		hello   messages.Hello
 		address string
 		reason  string
 	}{
 		{messages.Hello{Purpose: messages.ForLearning, To: 1}, a.Address, "the other side refused the link: server 1 is not the leader"},
-		{messages.Hello{Purpose: messages.ForElection, To: 1}, a.Address, "the other side refused the link: no elections on Sundays"},
+		{messages.Hello{Purpose: messages.ForElection, To: 1}, a.Address,
+			"the other side refused the link: server 1 is not currently taking part in elections"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 3}, a.Address,
 			"server 2 tried to reach server 3, but this address belongs to server 1"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 2}, b.Address, "both sides have server id 2"},

@@ -30,7 +30,7 @@ func TestCauseOfALinkThatNeverCameUp(t *testing.T) {
 	w := linktest.NewWorld(t, 1)
 	a, b := w.Start(1, 11, link.DefaultListenerOptions(), linktest.Adopt), w.Start(2, 22, link.DefaultListenerOptions(), nil)
 	w.Steps.Settle()
-	a.Tell(a.Listener, link.SetTarget{Purpose: messages.ForLearning, Rejection: "server 3 has been silent and timed out"})
+	a.Tell(a.Listener, link.SetTarget{Purpose: messages.ForLearning})
 	w.Steps.Settle()
 	network := link.Several(b.Host, link.SeveralOptions{AtOnce: true, Timeout: time.Second})
 	for address, want := range map[string]link.DownCause{

@@ -23,7 +23,7 @@ func saslFor(password string, required bool) *link.SASL {
 }
 
 // saslNetworks returns networks that use SASL over TCP, over TLS, and over either.
-func saslNetworks(t *testing.T, tls link.TLSOptions, s *link.SASL) map[string]link.Network {
+func saslNetworks(t *testing.T, tls tlsFiles, s *link.SASL) map[string]link.Network {
 	t.Helper()
 	tls.TCP = link.DefaultTCPOptions()
 	tls.TCP.SASL = s

@@ -14,11 +14,15 @@ import (
 //	Credentials →
 //	                           ← Hello or HelloRefused
 //
-// Each side checks the other's credentials and logs a mismatch. A server that presents none is refused.
+// Each side checks the other's credentials and logs a mismatch. A server that presents none is refused, unless it is a candidate.
 
 // credentialsFlag is a bit in the Incarnation field of a dialer's Hello. It is stored there because Hello cannot be extended with new
 // fields. An incarnation is a time in milliseconds shifted left by 20 bits, so it never uses this bit.
 const credentialsFlag = 1 << 63
+
+// CandidateIncarnation is the Incarnation of a server that waits to join an ensemble. Such a server has no credentials yet. It accepts an
+// election link only to learn the members from the first notification, and sends nothing on it.
+const CandidateIncarnation = 1
 
 // credentialsLimit is the maximum size of a Credentials body, in bytes. It allows 255 entries with host names of the maximum length.
 const credentialsLimit = 128 << 10
@@ -27,7 +31,7 @@ const credentialsLimit = 128 << 10
 type Gate interface {
 	// Credentials returns this server's current credentials.
 	Credentials() *messages.Credentials
-	// Check returns the reason why a link with a server must be refused, or nil.
+	// Check returns the reason why a link with a server must be refused, or nil. peer is nil for a candidate.
 	Check(peer *messages.Credentials) error
 	// JoinToken returns the token with which links prove and check that a learner belongs to the ensemble, or "" if there is none.
 	JoinToken() string
@@ -76,6 +80,11 @@ func (l *Stream) greet(h messages.Hello) error {
 		l.introduced = true
 		return l.put(l.gate.Credentials())
 	}
+	if checked && l.presented == nil {
+		if err := l.gate.Check(nil); err != nil {
+			return fmt.Errorf("link %w: %w", ErrRejected, err)
+		}
+	}
 	if l.phase = linkAsks; l.dialled {
 		l.phase = linkRuns
 	}
@@ -90,7 +99,8 @@ func (l *Stream) unsupported(flagged bool) bool {
 		return true
 	}
 	if l.dialled {
-		return l.presented == nil
+		candidate := l.peer.Purpose == messages.ForElection && l.peer.Incarnation == CandidateIncarnation
+		return l.presented == nil && !candidate
 	}
 	return !flagged
 }

@@ -52,14 +52,22 @@ func TestDialerOfAnUnsupportedReleaseIsRefused(t *testing.T) {
 	}
 }
 
-func TestDialedServerWithoutCredentialsIsRefused(t *testing.T) {
-	dialer := newDialledStream(messages.Hello{Purpose: messages.ForElection, From: 2, To: 1}, Options{}, tokenGate{id: 2})
-	acceptor := NewAcceptedStream(1, 1, Options{})
-	if err := relay(dialer, acceptor); err != nil {
-		t.Fatal(err)
+func TestDialedServerWithoutCredentials(t *testing.T) {
+	for _, purpose := range []messages.Purpose{messages.ForElection, messages.ForLearning} {
+		for _, incarnation := range []uint64{CandidateIncarnation, 7 << 20} {
+			dialer := newDialledStream(messages.Hello{Purpose: purpose, From: 2, To: 1}, Options{}, tokenGate{id: 2})
+			acceptor := NewAcceptedStream(1, incarnation, Options{})
+			if err := relay(dialer, acceptor); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := acceptor.Adopted(); err != nil {
+				t.Fatal(err)
+			}
+			if err := relay(acceptor, dialer); purpose != messages.ForElection || incarnation != CandidateIncarnation {
+				wantUnsupported(t, err, 1)
+			} else if err != nil {
+				t.Errorf("a candidate is refused, so it cannot learn the members: %v", err)
+			}
+		}
 	}
-	if _, err := acceptor.Adopted(); err != nil {
-		t.Fatal(err)
-	}
-	wantUnsupported(t, relay(acceptor, dialer), 1)
 }

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/cluster/link/linktest"
 	"github.com/troupekeeper/troupe/messages"
@@ -68,7 +69,7 @@ func (a *authority) write(name string, b []byte) (path string) {
 }
 
 // issue writes a certificate and its key, and gives the options that use them. until is when it ends.
-func (a *authority) issue(name string, until time.Time, hosts ...string) link.TLSOptions {
+func (a *authority) issue(name string, until time.Time, hosts ...string) tlsFiles {
 	key := a.newKey()
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name},
@@ -90,7 +91,7 @@ func (a *authority) issue(name string, until time.Time, hosts ...string) link.TL
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	return link.TLSOptions{
+	return tlsFiles{
 		CertFile:      a.write(name+".pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
 		KeyFile:       a.write(name+".key", pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: keyDER})),
 		CAFile:        filepath.Join(a.dir, "ca.pem"),
@@ -100,9 +101,33 @@ func (a *authority) issue(name string, until time.Time, hosts ...string) link.TL
 
 func soon() time.Time { return time.Now().Add(time.Hour) }
 
-func mustTLS(t testing.TB, o link.TLSOptions) link.Network {
+// tlsFiles are the settings of a server whose certificate, key and CAs are PEM files.
+type tlsFiles struct {
+	CertFile, KeyFile, CAFile  string
+	CheckHostname, CheckClient bool
+	Known                      func() []string
+	AcceptPlain, DialPlain     bool
+	FirstByte                  time.Duration
+	TCP                        link.TCPOptions
+}
+
+func (o tlsFiles) network() (link.Network, error) {
+	source, err := tlsconfig.New(tlsconfig.Options{
+		Key: tlsconfig.Store{Path: o.CertFile, KeyPath: o.KeyFile}, Trust: tlsconfig.Store{Path: o.CAFile},
+		ClientAuth: tls.RequireAndVerifyClientCert, SkipHostname: !o.CheckHostname, CheckClient: o.CheckClient, Known: o.Known,
+		ReverseLookup: true, Reload: true,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return link.NewTLS(link.TLSOptions{
+		Source: source, AcceptPlain: o.AcceptPlain, DialPlain: o.DialPlain, FirstByte: o.FirstByte, TCP: o.TCP,
+	}), nil
+}
+
+func mustTLS(t testing.TB, o tlsFiles) link.Network {
 	t.Helper()
-	n, err := link.NewTLS(o)
+	n, err := o.network()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +190,7 @@ func TestTLSChecksBothSides(t *testing.T) {
 	nobody := ours.issue("nobody", soon())
 	late := ours.issue("late", time.Now().Add(-time.Minute), "127.0.0.1")
 	for name, c := range map[string]struct {
-		listen, dial link.TLSOptions
+		listen, dial tlsFiles
 		reason       string
 	}{
 		"both good":                      {good, good, ""},
@@ -252,7 +277,7 @@ func TestTLSAcceptsPlainWhereAllowed(t *testing.T) {
 func TestTLSSelfSigned(t *testing.T) {
 	ours := newAuthority(t)
 	var all []byte
-	var servers []link.TLSOptions
+	var servers []tlsFiles
 	for range 2 {
 		key := ours.newKey()
 		template := &x509.Certificate{
@@ -269,7 +294,7 @@ func TestTLSSelfSigned(t *testing.T) {
 		both = append(both, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})...)
 		file := ours.write(template.SerialNumber.String()+".pem", both)
 		all = append(all, cert...)
-		servers = append(servers, link.TLSOptions{CertFile: file, KeyFile: file, CheckHostname: true, CheckClient: true})
+		servers = append(servers, tlsFiles{CertFile: file, KeyFile: file, CheckHostname: true, CheckClient: true})
 	}
 	trust := ours.write("trust.pem", all)
 	servers[0].CAFile, servers[1].CAFile = trust, trust
@@ -336,23 +361,26 @@ func TestTLSNamesTheFileThatIsWrong(t *testing.T) {
 		Type: "EC PRIVATE KEY", Headers: map[string]string{"Proc-Type": "4,ENCRYPTED"}, Bytes: []byte{1},
 	}))
 	for _, c := range []struct {
-		change func(*link.TLSOptions)
+		change func(*tlsFiles)
 		words  []string
 	}{
-		{func(o *link.TLSOptions) { o.CertFile = "/no/such/file" }, []string{"/no/such/file", "no such file"}},
-		{func(o *link.TLSOptions) { o.KeyFile = empty }, []string{empty, "no private key"}},
-		{func(o *link.TLSOptions) { o.KeyFile = sealed }, []string{sealed, "password", "no password is set"}},
-		{func(o *link.TLSOptions) { o.KeyFile = sealedOld }, []string{sealedOld, "password", "no password is set"}},
-		{func(o *link.TLSOptions) { o.CertFile, o.KeyFile = other.KeyFile, other.KeyFile },
+		{func(o *tlsFiles) { o.CertFile = "/no/such/file" }, []string{"/no/such/file", "no such file"}},
+		{func(o *tlsFiles) { o.KeyFile = empty }, []string{empty, "no private key"}},
+		{func(o *tlsFiles) { o.KeyFile = sealed }, []string{sealed, "password", "no password is set"}},
+		{func(o *tlsFiles) { o.KeyFile = sealedOld }, []string{sealedOld, "password", "no password is set"}},
+		{func(o *tlsFiles) {
+			o.CertFile = other.KeyFile
+			o.KeyFile = other.KeyFile
+		},
 			[]string{"other.key: ", "no certificate found for the private key"}},
-		{func(o *link.TLSOptions) { o.KeyFile = other.KeyFile },
+		{func(o *tlsFiles) { o.KeyFile = other.KeyFile },
 			[]string{"good.pem", "other.key", "the private key does not match any certificate"}},
-		{func(o *link.TLSOptions) { o.CAFile = "/no/such/file" }, []string{"/no/such/file", "truststore"}},
-		{func(o *link.TLSOptions) { o.CAFile = empty }, []string{empty, "no certificate"}},
+		{func(o *tlsFiles) { o.CAFile = "/no/such/file" }, []string{"/no/such/file", "truststore"}},
+		{func(o *tlsFiles) { o.CAFile = empty }, []string{empty, "no certificate"}},
 	} {
 		o := good
 		c.change(&o)
-		_, err := link.NewTLS(o)
+		_, err := o.network()
 		for _, w := range c.words {
 			if err == nil || !strings.Contains(err.Error(), w) {
 				t.Errorf("%v, want %q", err, w)

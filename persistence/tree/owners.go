@@ -127,25 +127,6 @@ func (t *Tree) EphemeralPage(id messages.SessionID, skip, most int) (paths []str
 	return paths
 }
 
-// SomeEphemerals lists, sorted, as many of a session's oldest ephemerals as take size bytes in a CloseSessionTxn, at least one if
-// there is any. all tells that these are all.
-func (t *Tree) SomeEphemerals(id messages.SessionID, size int) (paths []string, all bool) {
-	l := t.ephemerals[id]
-	if l == nil {
-		return nil, true
-	}
-	i := l.first
-	for ; i != none; i = t.extras.at(i).next {
-		path := t.path(t.extras.at(i).slot)
-		if size -= messages.PathSize + len(path); size < 0 && len(paths) > 0 {
-			break
-		}
-		paths = append(paths, path)
-	}
-	slices.Sort(paths)
-	return paths, i == none
-}
-
 // countPath notes that an ephemeral with a path of n bytes comes, or with -n that it goes.
 func (t *Tree) countPath(owner messages.Owner, n int) {
 	if owner.IsEphemeral() {

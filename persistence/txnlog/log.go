@@ -107,8 +107,8 @@ func (o Options) Validate() error {
 }
 
 // Log is the transaction log, open for appending. It has one owner: all methods
-// must be called by one goroutine at a time, except LastZxid, SyncedZxid and
-// AppendedBytes, which any goroutine may call at any time.
+// must be called by one goroutine at a time, except LastZxid and SyncedZxid,
+// which any goroutine may call at any time.
 //
 // The owner appends as many records as it has at hand, which costs no system call,
 // then calls Sync, which writes them with one write and one fdatasync, then
@@ -141,9 +141,8 @@ type Log struct {
 	nextAlloc int64
 	fullErr   error // why next could not be reserved, nil if it was not tried or succeeded
 
-	last     atomic.Uint64 // zxid of the last appended record
-	synced   atomic.Uint64 // zxid of the last durable record
-	appended atomic.Int64
+	last   atomic.Uint64 // zxid of the last appended record
+	synced atomic.Uint64 // zxid of the last durable record
 }
 
 // flushBytes bounds the buffer: a batch that grows beyond it is written early,
@@ -177,7 +176,6 @@ func (l *Log) Append(zxid uint64, body []byte) error {
 	l.buf = appendRecord(l.buf, l.seed, at, recordTxn, zxid, l.durable, body)
 	l.marked, l.chain = false, zxid
 	l.last.Store(zxid)
-	l.appended.Add(need)
 	if len(l.buf) > flushBytes {
 		return l.Flush()
 	}
@@ -341,10 +339,6 @@ func (l *Log) LastZxid() uint64 { return l.last.Load() }
 
 // SyncedZxid returns the zxid up to which everything is durable.
 func (l *Log) SyncedZxid() uint64 { return l.synced.Load() }
-
-// AppendedBytes returns the bytes appended since the log was opened. It only
-// grows; the difference to an earlier value is the log written since then.
-func (l *Log) AppendedBytes() int64 { return l.appended.Load() }
 
 // Size returns the bytes in use in the current segment, the unwritten batch
 // included; 0 when no segment is open.

@@ -172,5 +172,5 @@ func (t QuorumTLS) NetworkOver(source *tlsconfig.Source) (link.Network, error) {
 	}
 	return link.NewTLS(link.TLSOptions{
 		Source: source, AcceptPlain: t.AcceptPlain, DialPlain: !t.Enabled, FirstByte: t.FirstByte, TCP: tcp,
-	})
+	}), nil
 }

@@ -155,12 +155,12 @@ func (env *Env) Watches(list bool) (*messages.WatchReport, error) {
 const askTimeout = 2 * time.Second
 
 // Ask sends a request to an actor and waits for its reply. An actor of the pipeline must not call it.
-func (env *Env) Ask[Reply any](to *actor.PID, request any) (*Reply, error) {
+func (env *Env) Ask[T any](to *actor.PID, request any) (*T, error) {
 	reply, err := env.Runtime.System.Root.RequestFuture(to, request, askTimeout).Result()
 	if err != nil {
 		return nil, fmt.Errorf("%s did not reply within %v: %w", to.Id, askTimeout, err)
 	}
-	typed, ok := reply.(*Reply)
+	typed, ok := reply.(*T)
 	if !ok {
 		return nil, fmt.Errorf("unexpected reply from %s: %T", to.Id, reply)
 	}

@@ -177,8 +177,8 @@ func TestSerialNumberOfAnUnrelatedCAClosesNothing(t *testing.T) {
 	var uses tlsconfig.Uses
 	uses.Add("clients", source)
 	source.Watch([]*x509.Certificate{expired}, func(err error) { t.Errorf("the connection is closed: %v", err) })
-	if found := uses.Check(); found != nil || !uses.Revokes() {
-		t.Errorf("problems %v, revokes %t", found, uses.Revokes())
+	if found := uses.Check(); found != nil {
+		t.Errorf("problems %v", found)
 	}
 }
 

@@ -123,11 +123,6 @@ func (u *Uses) Check() (problems []Problem) {
 	return append(problems, u.member.Load().check()...)
 }
 
-// Revokes reports whether a truststore has a CRL.
-func (u *Uses) Revokes() bool {
-	return slices.ContainsFunc(u.all(), func(one use) bool { return len(one.source.trust.get().lists) > 0 })
-}
-
 // Truststores returns a fingerprint of the certificates and CRLs in each truststore that is in use, by purpose.
 func (u *Uses) Truststores() map[string]string {
 	sums := map[string]string{}

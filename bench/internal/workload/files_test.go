@@ -24,7 +24,8 @@ func TestDefinitionFollowsTheLoad(t *testing.T) {
 	wide := strings.Join(strings.Split(text, ""), "\x00")
 	for same, edits := range map[bool][][2]string{
 		true: {
-			{text, gzipText(text)}, {text, wide + "\x00"}, {text, gzipText("\x00" + wide)}, {"true", `"true"`}, {"true", "'Yes'"},
+			{text, gzipText(text)}, {text, "\xff\xfe" + wide + "\x00"}, {text, gzipText("\xfe\xff\x00" + wide)},
+			{"true", `"true"`}, {"true", "'Yes'"},
 			{"children: 10", "<<: [{size: 100, children: 3}, {size: 7}], children: 10"}, {"op: get", "<<: {<<: {op: get}}"},
 			{"tree:", "# note\nname: x\ndescription: y\nthresholds: [{max: 1s}]\ntree:"}, {"4s", "4000 ms"},
 			{"rate: 20", "rate: 30"}, {"count: 2", "count: 3"},

@@ -26,11 +26,12 @@ func TestSuggestionsParse(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
 	var lines []string
-	literal := regexp.MustCompile(`(?:"|next: )troupe ([a-z][^"\n]*)`)
+	literal := regexp.MustCompile(`(?:[^+\s]\s*"|next: )troupe ([a-z][^"\n]*)`) // a literal after + continues a sentence
 	samples := strings.NewReplacer("%d", "3", "ID", "3", "--from-ensemble %v", "--from-ensemble 5f1c0e9a7b3d2c48")
 	for _, dir := range []string{"../../../server/feature"} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-			if err != nil || !slices.Contains([]string{".go", ".yaml"}, filepath.Ext(path)) || strings.HasSuffix(path, "_test.go") {
+			other := strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, "join/token.go") // its signatures start with "troupe join"
+			if err != nil || other || !slices.Contains([]string{".go", ".yaml"}, filepath.Ext(path)) {
 				return err
 			}
 			text, err := os.ReadFile(path)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/pack"
 )
@@ -107,7 +108,7 @@ func (t *watchedTransport) greet(h *messages.Hello) {
 			t.done, t.c.overhearAt = false, now+overhearIntervalMs
 		}
 	})
-	var reply any = &messages.Hello{Protocol: h.Protocol, Purpose: h.Purpose, From: h.To, To: h.From, Incarnation: 1}
+	var reply any = &messages.Hello{Protocol: h.Protocol, Purpose: h.Purpose, From: h.To, To: h.From, Incarnation: link.CandidateIncarnation}
 	refuses := t.done
 	if refuses {
 		reply = &messages.HelloRefused{Reason: "the server at this address is not a member yet and is trying to join"}

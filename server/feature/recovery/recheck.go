@@ -102,7 +102,6 @@ func (r *Report) membership() messages.Membership {
 // "" once one of the remaining servers is the leader with the recovered history and the others, including those that rejoin,
 // are members and in sync with it.
 func (r *Report) Pending(announced *Report) string {
-	previousRelease := r.Members == "" // that release reports neither Serving nor Recovery
 	leads := false
 	for _, was := range announced.Servers {
 		if !was.Stays && (!was.Rejoins || was.State == Stopped) {
@@ -113,13 +112,12 @@ func (r *Report) Pending(announced *Report) string {
 			return fmt.Sprintf("server %d is not a member", was.ID)
 		}
 		now := r.Servers[i]
-		serving := now.Serving || previousRelease && slices.Contains([]string{leader, follower, observer}, now.State)
-		if !serving || now.Recovery != 0 && now.Recovery != announced.Epoch {
+		if !now.Serving || (now.Recovery != 0 && now.Recovery != announced.Epoch) {
 			return fmt.Sprintf("server %d is not serving the recovered data (%s)", was.ID, now.State)
 		}
 		leads = leads || now.State == leader
 	}
-	if !leads || !previousRelease && r.membership().Version.Epoch() < announced.Epoch {
+	if !leads || r.membership().Version.Epoch() < announced.Epoch {
 		return "none of the remaining servers is the leader of the recovered ensemble"
 	}
 	return ""

@@ -26,9 +26,6 @@ const (
 
 	// Everything includes all fields.
 	Everything = Owner<<1 - 1
-	// OfTransactions is the set of fields that a copy preserves only if it was made by replaying the service's transactions, and not by a
-	// client that recreated the nodes.
-	OfTransactions = Version | Cversion | Aversion | Czxid | Mzxid | Pzxid | Ctime | Mtime | Owner
 )
 
 var whatNames = []struct {
