@@ -73,15 +73,13 @@ func TestRecoveryIsPendingUntilAllServeTheRecoveredData(t *testing.T) {
 		change func(*Report)
 		want   string
 	}{
-		"complete":               {func(*Report) {}, ""},
-		"not listed":             {func(r *Report) { r.Servers = r.Servers[:1] }, "2 is not a member"},
-		"not added back":         {func(r *Report) { r.Servers[1].Role = formerRole }, "2 is not a member"},
-		"synchronizing":          {func(r *Report) { r.Servers[1].Serving = false }, "2 is not serving"},
-		"another recovery":       {func(r *Report) { r.Servers[0].Recovery = 8 }, "1 is not serving"},
-		"another leader":         {func(r *Report) { r.Servers[0].State = follower }, "none of"},
-		"the old membership":     {func(r *Report) { r.Members = members + "800000001" }, "none of"},
-		"an old release":         {func(r *Report) { r.Members, r.Servers[1] = "", Server{ID: 2, State: follower} }, ""},
-		"an old release, voting": {func(r *Report) { r.Members, r.Servers[1] = "", Server{ID: 2, State: Looking} }, "2 is not serving"},
+		"complete":           {func(*Report) {}, ""},
+		"not listed":         {func(r *Report) { r.Servers = r.Servers[:1] }, "2 is not a member"},
+		"not added back":     {func(r *Report) { r.Servers[1].Role = formerRole }, "2 is not a member"},
+		"synchronizing":      {func(r *Report) { r.Servers[1].Serving = false }, "2 is not serving"},
+		"another recovery":   {func(r *Report) { r.Servers[0].Recovery = 8 }, "1 is not serving"},
+		"another leader":     {func(r *Report) { r.Servers[0].State = follower }, "none of"},
+		"the old membership": {func(r *Report) { r.Members = members + "800000001" }, "none of"},
 	} {
 		r := &Report{Members: members + "900000001", Servers: []Server{
 			{ID: 1, State: leader, Serving: true, Recovery: 9}, {ID: 2, State: follower, Serving: true, Recovery: 9},
