@@ -94,13 +94,14 @@ func TestOrder(t *testing.T) {
 	}
 	p := &Plan{Leader: 1, Members: []Planned{
 		member(1, true, true), member(2, true, true), member(3, true, true), member(4, true, false), member(5, false, false),
+		{Member: Member{ID: 6, InStep: true}, Ready: true, Release: "0.6.0"},
 	}}
 	p.sort()
 	var order []messages.ServerID
 	for _, m := range p.Members {
 		order = append(order, m.ID)
 	}
-	if want := []messages.ServerID{4, 5, 2, 3, 1}; !reflect.DeepEqual(order, want) {
+	if want := []messages.ServerID{6, 4, 5, 2, 3, 1}; !reflect.DeepEqual(order, want) {
 		t.Errorf("the order is %v, want %v", order, want)
 	}
 }

@@ -94,6 +94,8 @@ func (p *Plan) sort() {
 		switch {
 		case m.ID == p.Leader:
 			return 2
+		case !members.Supported(m.Release): // no other member passes its check before this one is upgraded
+			return -1
 		case m.Ready && m.InStep:
 			return 1
 		}

@@ -164,8 +164,8 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onRepo
 		case errors.Is(err, io.EOF) && last != nil && r.DryRun:
 			return last, nil
 		case errors.Is(err, members.ErrUnknownCall):
-			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: the leader, %w; upgrade it, or transfer "+
-				"leadership to a member that runs this release", err))
+			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: the leader runs release 0.7 (%w); upgrade it, "+
+				"or transfer leadership to a member that runs this release", err))
 		case err != nil:
 			return s.resolve(ctx, sum, err, onReport)
 		case report.Undecided:

@@ -237,7 +237,8 @@ func (a *assessment) releases() {
 	by := map[string][]string{}
 	for _, m := range a.Members {
 		if m.Facts != nil && !members.Supported(m.Facts.Release) {
-			a.find(Releases, Degraded, m.ID, "%v", messages.UnsupportedRelease(m.ID, m.Facts.Release))
+			a.find(Releases, Degraded, m.ID, "server %d runs Troupe %s, which is too old to serve together with this release: install this "+
+				"release there, and restart it", m.ID, m.Facts.Release)
 		} else if m.Facts != nil {
 			release := strings.Join(strings.Fields(m.Facts.Release+" "+m.Facts.Commit+" "+m.Facts.Build), " ")
 			by[release] = append(by[release], strconv.Itoa(int(m.ID)))

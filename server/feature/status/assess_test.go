@@ -178,7 +178,7 @@ func TestFindings(t *testing.T) {
 			w.answers[9] = &Answer{ID: 9, Facts: &f}
 		}, Degraded, "degraded no_member 9", "server 9 (zk9:2181) is not a member"},
 		{"an unsupported release", three, func(w *world) { w.facts(3).Release = "0.6.0" }, Degraded, "degraded releases_differ 3",
-			"serves only together with 0.7 or later"},
+			"install this release there, and restart it"},
 		{"half an upgrade", three, func(w *world) { w.facts(3).Release = "1.1" }, OK, "note releases_differ 0", "1.0: 1, 2; 1.1: 3"},
 		{"the leader's disk is full", three, func(w *world) { w.facts(1).LogFull = true }, Down, "down log_full 1", "df -h /data"},
 		{"a follower's disk is full", three, func(w *world) { w.facts(2).LogFull = true },

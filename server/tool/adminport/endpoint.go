@@ -72,7 +72,7 @@ func (e Endpoint[Request, Response]) Parse(r *http.Request) (q Request, err erro
 		d := json.NewDecoder(http.MaxBytesReader(nil, r.Body, e.MaxBody))
 		d.DisallowUnknownFields()
 		if d.Decode(&q) != nil { // the decoder's error could quote a secret
-			return q, errors.New("invalid request: expected the JSON that `troupe help http-api` describes")
+			return q, errors.New("invalid request body: see `troupe help http-api`")
 		}
 	}
 	query := r.URL.Query()

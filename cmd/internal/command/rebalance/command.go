@@ -73,8 +73,7 @@ func New() *cobra.Command {
 			return err
 		}
 		if len(r.Unmatched) > 0 { // a mistyped name would not protect its clients
-			return fmt.Errorf("--skip-user %q matches no client of an upgraded member: give one name per flag, as troupe top shows it",
-				r.Unmatched[0])
+			return fmt.Errorf("--skip-user %q matches no client: give one name per flag, as troupe top shows it", r.Unmatched[0])
 		}
 		if !*dry && !r.Even && r.Moves > 0 {
 			question := fmt.Sprintf("The members have %s clients. Disconnect about %d of them briefly?", r.spread(), r.Moves)
