@@ -8,7 +8,7 @@ export CGO_ENABLED=1
 
 # The tests of the first package on a line run the code of the other packages, whose own tests are missing, slow or single-threaded.
 indirect='server/tests/e2e actors actors/actortest actors/connection actors/request actors/stage cluster messages server/config server/internal/loopback
-server/tests/e2e persistence persistence/disk persistence/tree persistence/txnlog persistence/zookeeper
+server/tests/e2e persistence persistence/disk persistence/disktest persistence/tree persistence/txnlog persistence/zookeeper
 server/tests/e2e persistence/internal/logend persistence/internal/quarantine persistence/internal/smallfile
 server/tests/e2e actors/internal/failover server/internal/access server/admin/words server/feature/probes server/feature/restore
 server/tests/e2e actors/actortest/testinput server/servertest
