@@ -16,8 +16,8 @@ const (
 
 // Hello is the first message of both sides of a link. Incarnation tells one run of a server's process from another.
 // Knock asks the other side, whose id is larger, to dial back: a pair of servers keeps the link that the larger one dialled. On a link
-// for learning, which nobody dials back, it is always set, because a leader of 0.7 otherwise sends no HistoryCheck. To is 0 on a link for a
-// call to whoever is there, and From if the caller has no id yet.
+// for learning, which is never dialed back, it is always set, because a leader of 0.7 otherwise sends no HistoryCheck. On a link for a
+// call, To is 0 if the caller does not know the other server's id, and From is 0 if the caller has no id yet.
 type Hello struct {
 	Protocol    uint32
 	Purpose     Purpose
