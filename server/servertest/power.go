@@ -81,3 +81,17 @@ func (e *Ensemble) CutPower(members ...*Member) {
 		})
 	}
 }
+
+// FlushDisks writes the cached data of all members. Linux writes a whole file back 30 seconds after its first unwritten change, so a test
+// that must lose later writes calls this immediately before them.
+func (e *Ensemble) FlushDisks() {
+	e.t.Helper()
+	if e.noPowerFailures != nil {
+		e.t.Skipf("this test needs power failures: %v", e.noPowerFailures)
+	}
+	for _, m := range e.Members {
+		var err error
+		m.OnHost(func() { err = m.volume.flush() })
+		e.must(err)
+	}
+}

@@ -89,6 +89,16 @@ func (v *volume) mount() error {
 	return nil
 }
 
+// flush writes all cached data.
+func (v *volume) flush() error {
+	dir, err := os.Open(v.dir)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return unix.Syncfs(int(dir.Fd()))
+}
+
 // fail stops the file system without writing its cached data or its open journal transaction.
 func (v *volume) fail() error {
 	dir, err := os.Open(v.dir)

@@ -172,6 +172,7 @@ func TestLossNoticed(t *testing.T) {
 	s := e.recorder.NewSession("writer", keptTimeout, servertest.Timeout)
 	e.must(s.Connect(ctx, e.Leader().Address()))
 	defer s.Disconnect()
+	e.FlushDisks()
 	for range 20 {
 		_, err := s.Do(ctx, modeltest.Create("/n", nil, client.PersistentSequential))
 		e.must(err)
