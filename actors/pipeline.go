@@ -65,30 +65,24 @@ var stagesOf = map[stage.Role][]stage.Spec{
 		{ID: stage.NameSnapshotter, Class: engine.Rebuildable, Stays: true, Pinned: true, New: final.NewSnapshotter},
 		{ID: stage.NameSweeper, Class: engine.Rebuildable, New: upkeep.NewSweeper},
 	},
-	stage.RoleFollower: {
-		{ID: stage.NameFinal, Class: engine.Ordered, Stays: true, New: final.NewStage},
-		{ID: stage.NameCommit, Class: engine.Ordered, Stays: true, New: commit.NewStage},
-		{ID: stage.NameSync, Class: engine.Ordered, Stays: true, Pinned: true, Brief: true, New: proposal.NewSync},
-		{ID: stage.NameRequest, Class: engine.Ordered, Stays: true, New: request.NewStage},
-		{ID: stage.NameSessions, Class: engine.Rebuildable, New: session.NewLearnerTracker},
-		{ID: stage.NameLocalSessions, Class: engine.Rebuildable, Stays: true, When: hasLocalSessions, New: session.NewLocalTracker},
-		{ID: stage.NameSnapshotter, Class: engine.Rebuildable, Stays: true, Pinned: true, New: final.NewSnapshotter},
-	},
-	stage.RoleObserver: {
-		{ID: stage.NameFinal, Class: engine.Ordered, Stays: true, New: final.NewStage},
-		{ID: stage.NameCommit, Class: engine.Ordered, Stays: true, New: commit.NewStage},
-		{ID: stage.NameSync, Class: engine.Ordered, Stays: true, Pinned: true, Brief: true, New: proposal.NewSync},
-		{ID: stage.NameRequest, Class: engine.Ordered, Stays: true, New: request.NewStage},
-		{ID: stage.NameSessions, Class: engine.Rebuildable, New: session.NewLearnerTracker},
-		{ID: stage.NameLocalSessions, Class: engine.Rebuildable, Stays: true, When: hasLocalSessions, New: session.NewLocalTracker},
-		{ID: stage.NameSnapshotter, Class: engine.Rebuildable, Stays: true, Pinned: true, New: final.NewSnapshotter},
-	},
+	stage.RoleFollower: learnerStages,
+	stage.RoleObserver: learnerStages,
 	stage.RoleReadOnly: {
 		{ID: stage.NameFinal, Class: engine.Ordered, New: final.NewStage},
 		{ID: stage.NameCommit, Class: engine.Ordered, New: commit.NewStage},
 		{ID: stage.NameRequest, Class: engine.Ordered, New: request.NewStage},
 		{ID: stage.NameLocalSessions, Class: engine.Rebuildable, New: session.NewLocalTracker},
 	},
+}
+
+var learnerStages = []stage.Spec{
+	{ID: stage.NameFinal, Class: engine.Ordered, Stays: true, New: final.NewStage},
+	{ID: stage.NameCommit, Class: engine.Ordered, Stays: true, New: commit.NewStage},
+	{ID: stage.NameSync, Class: engine.Ordered, Stays: true, Pinned: true, Brief: true, New: proposal.NewSync},
+	{ID: stage.NameRequest, Class: engine.Ordered, Stays: true, New: request.NewStage},
+	{ID: stage.NameSessions, Class: engine.Rebuildable, New: session.NewLearnerTracker},
+	{ID: stage.NameLocalSessions, Class: engine.Rebuildable, Stays: true, When: hasLocalSessions, New: session.NewLocalTracker},
+	{ID: stage.NameSnapshotter, Class: engine.Rebuildable, Stays: true, Pinned: true, New: final.NewSnapshotter},
 }
 
 func hasLocalSessions(env *stage.Env) bool { return env.Options.LocalSessions }

@@ -67,9 +67,7 @@ type CreateTxn struct {
 	Data          []byte // nil is kept apart from empty
 	ACL           []ACL
 	Owner         Owner
-	ParentCreates int32
-	// ExcessCreates is the part of the parent's count above 2³¹-1; see SplitCreates. It is encoded as part of ParentCreates.
-	ExcessCreates int64 `msgpack:"-"`
+	ParentCreates int64
 }
 
 // DeleteTxn removes a node that has no children.

@@ -50,7 +50,7 @@ func genBody(t *rapid.T, alone bool) TxnBody {
 	switch TxnKind(rapid.Uint8Range(1, uint8(last)).Draw(t, "kind")) {
 	case TxnCreate:
 		return &CreateTxn{Path: genPath.Draw(t, "path"), Data: genData.Draw(t, "data"), ACL: genACLs(t),
-			Owner: Owner(rapid.Uint64().Draw(t, "owner")), ParentCreates: genInt32.Draw(t, "creates")}
+			Owner: Owner(rapid.Uint64().Draw(t, "owner")), ParentCreates: int64(genInt32.Draw(t, "creates"))}
 	case TxnDelete:
 		return &DeleteTxn{Path: genPath.Draw(t, "path")}
 	case TxnSetData:

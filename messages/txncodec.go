@@ -90,7 +90,7 @@ const PathSize = 5
 
 func appendTxnHeader(b msgpack.Buffer, h *TxnHeader, body TxnBody) msgpack.Buffer {
 	version := uint64(txnVersion)
-	if hasExcessCreates(body) {
+	if hasLongCreates(body) {
 		version = txnVersion64
 	}
 	b = b.Array(8).Uint(version).Uint(uint64(h.Zxid)).Int(h.Time).Int(int64(h.Session))
@@ -109,7 +109,7 @@ func appendTxnBody(b msgpack.Buffer, body TxnBody, moveValues bool) (msgpack.Buf
 	switch t := body.(type) {
 	case *CreateTxn:
 		b = appendACL(appendValue(b.Array(5).Str(t.Path), &t.Data, moveValues), t.ACL)
-		return b.Uint(uint64(t.Owner)).Int(t.ParentCreates64()), nil
+		return b.Uint(uint64(t.Owner)).Int(t.ParentCreates), nil
 	case *DeleteTxn:
 		return b.Array(1).Str(t.Path), nil
 	case *SetDataTxn:

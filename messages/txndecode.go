@@ -73,7 +73,7 @@ func (d *txnDecoder) txn() (h TxnHeader, body TxnBody) {
 	} else {
 		body = d.body(kind)
 	}
-	if d.Err() == nil && hasExcessCreates(body) != (version == txnVersion64) {
+	if d.Err() == nil && hasLongCreates(body) != (version == txnVersion64) {
 		d.Fail(fmt.Errorf("version %d does not match the size of the count of creates", version))
 	}
 	return h, body
@@ -85,7 +85,7 @@ func (d *txnDecoder) body(kind TxnKind) TxnBody {
 	case TxnCreate:
 		d.Array(5)
 		t := &CreateTxn{Path: d.string(), Data: d.data(), ACL: d.acl(), Owner: Owner(d.Uint())}
-		t.ParentCreates, t.ExcessCreates = SplitCreates(d.IntFrom(math.MinInt32))
+		t.ParentCreates = d.IntFrom(math.MinInt32)
 		return t
 	case TxnDelete:
 		d.Array(1)

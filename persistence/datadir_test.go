@@ -79,7 +79,7 @@ func TestFirstStartCrashes(t *testing.T) {
 			again.NewDatabaseID = 77
 			d, startErr := firstStart(again)
 			if startErr != nil {
-				t.Fatalf("%d changes, seed %d: %v\n%s", changes, seed, startErr, c.Tree())
+				t.Fatalf("%d changes, seed %d: %v\n%s", changes, seed, startErr, disktest.Files(c))
 			}
 			if err == nil && d.DatabaseID != disktest.DatabaseID {
 				t.Errorf("seed %d: the database became another one", seed)
@@ -101,7 +101,7 @@ func TestDataDirLayout(t *testing.T) {
 	d, err := firstStart(testDataDirOptions(m))
 	disktest.Must(t, err)
 	var files []string
-	for line := range strings.Lines(m.Tree()) {
+	for line := range strings.Lines(disktest.Files(m)) {
 		files = append(files, strings.Fields(line)[0])
 	}
 	want := []string{"/data/troupe/format", "/data/troupe/lock", "/data/troupe/snapshots/snapshot.0000000000000000",
@@ -231,7 +231,7 @@ func TestDataDirMixed(t *testing.T) {
 
 func TestDataDirDropsTemps(t *testing.T) {
 	m := started(t)
-	before := m.Tree()
+	before := disktest.Files(m)
 	left := []string{
 		"/data/troupe/format.tmp", "/data/troupe/snapshots/snapshot.0000000000000009.tmp", "/txlog/troupe/log/next.tmp",
 	}
@@ -241,8 +241,8 @@ func TestDataDirDropsTemps(t *testing.T) {
 	}
 	_, err := OpenDataDir(testDataDirOptions(m))
 	disktest.Must(t, err)
-	if m.Tree() != before {
-		t.Errorf("files:\n%s", m.Tree())
+	if disktest.Files(m) != before {
+		t.Errorf("files:\n%s", disktest.Files(m))
 	}
 }
 

@@ -228,12 +228,12 @@ func TestReadErrorsOfAllFilesMoveNothing(t *testing.T) {
 func TestDeniedAccessIsReportedAndNotRepaired(t *testing.T) {
 	for _, op := range []disktest.Op{disktest.OpOpen, disktest.OpCreate} {
 		s := newRunningStore(t)
-		before := s.mem.Tree()
+		before := disktest.Files(s.mem)
 		s.fault.Inject(disktest.Fault{Op: op, Err: fs.ErrPermission})
 		disktest.Must(t, s.maintain())
 		s.Maintain(0)
-		if s.Obstacle() == nil || s.mem.Tree() != before {
-			t.Errorf("%v: obstacle %v, files:\n%s", op, s.Obstacle(), s.mem.Tree())
+		if s.Obstacle() == nil || disktest.Files(s.mem) != before {
+			t.Errorf("%v: obstacle %v, files:\n%s", op, s.Obstacle(), disktest.Files(s.mem))
 		}
 		disktest.Must(t, errors.Join(s.r.ApplyHistory(history(1, 61, 62)), s.r.Log.Sync()))
 		s.fault.Clear()
@@ -308,7 +308,7 @@ func TestDirectoryOfAnotherServerIsLeftAlone(t *testing.T) {
 	disktest.RemoveAll(t, s.mem, "data/troupe")
 	disktest.Must(t, errors.Join(s.mem.MkdirAll(s.dir.LogDir), s.mem.MkdirAll(s.dir.SnapshotDir)))
 	s.Verify(0, 1)
-	if files := s.mem.Tree(); strings.Contains(files, "troupe/") {
+	if files := disktest.Files(s.mem); strings.Contains(files, "troupe/") {
 		t.Errorf("files were written:\n%s", files)
 	}
 }

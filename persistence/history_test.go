@@ -44,7 +44,7 @@ func history(epoch uint32, from, to int) []messages.Proposal {
 	for i := from; i <= to; i++ {
 		zxid := messages.MakeZxid(epoch, uint32(i))
 		h := messages.TxnHeader{Zxid: zxid, Time: int64(i), Op: messages.OpCreate}
-		body := &messages.CreateTxn{Path: "/n" + zxid.String(), Data: []byte("x"), ACL: []messages.ACL{}, ParentCreates: int32(i)}
+		body := &messages.CreateTxn{Path: "/n" + zxid.String(), Data: []byte("x"), ACL: []messages.ACL{}, ParentCreates: int64(i)}
 		encoded, err := messages.EncodeTxn(&h, body)
 		if err != nil {
 			panic(err)

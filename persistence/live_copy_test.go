@@ -50,7 +50,7 @@ func copyAt(t *testing.T, dataDir string, log, snapshots, small moment) *disk.Me
 	m := disk.NewMemFS()
 	for dir, at := range map[string]moment{"/troupe/log": log, "/troupe/snapshots": snapshots, "/troupe": small} {
 		disktest.Must(t, disk.MkdirDurable(m, dataDir+dir))
-		for line := range strings.Lines(at.files.Tree()) {
+		for line := range strings.Lines(disktest.Files(at.files)) {
 			if name := strings.Fields(line)[0]; path.Dir(name) == "/data"+dir {
 				disktest.Must(t, disk.WriteFileAtomic(m, path.Join(dataDir, dir, path.Base(name)), contentsOf(t, at.files, name)))
 			}
@@ -178,7 +178,7 @@ func TestLiveCopyWithLongerLogElsewhere(t *testing.T) {
 	} {
 		m := copyAt(t, "/restored", early, late, late)
 		disktest.Must(t, disk.MkdirDurable(m, "/data/troupe/log"))
-		for line := range strings.Lines(c.recorded.files.Tree()) {
+		for line := range strings.Lines(disktest.Files(c.recorded.files)) {
 			if file := strings.Fields(line)[0]; slices.Contains(strings.Fields(c.dirs), path.Dir(file)) {
 				disktest.Must(t, disk.WriteFileAtomic(m, file, contentsOf(t, c.recorded.files, file)))
 			}

@@ -187,7 +187,7 @@ func TestCopyOfLiveDirectory(t *testing.T) {
 		l := killed(t, dirs[0])
 		m := l.o.FS.(*disk.MemFS)
 		copied := map[string][]byte{}
-		for line := range strings.Lines(m.Tree()) {
+		for line := range strings.Lines(disktest.Files(m)) {
 			name := strings.Fields(line)[0]
 			copied["/copy"+name] = contentsOf(t, m, name)
 		}

@@ -52,7 +52,7 @@ func startTwice(t *testing.T, o StoreOptions, pattern, damage string) string {
 	m := intact.CrashClone(nil)
 	faulty := disktest.NewFaultFS(m)
 	originals := map[string][]byte{}
-	for line := range strings.Lines(m.Tree()) {
+	for line := range strings.Lines(disktest.Files(m)) {
 		name := strings.Fields(line)[0]
 		if match, _ := path.Match(pattern, name); !match && !strings.HasPrefix(name, pattern+"/") {
 			continue

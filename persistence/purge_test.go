@@ -164,12 +164,12 @@ func TestPurgeNeverDropsTheLast(t *testing.T) {
 	for zxid := uint64(10); zxid < 80; zxid += 10 {
 		disktest.Flip(t, m, path.Join(purgeSnapshots, snapshotAt(zxid)), 66, 1)
 	}
-	before := m.Tree()
+	before := disktest.Files(m)
 	p := &Purger{FS: m, SnapshotDir: purgeSnapshots, LogDir: purgeLogs, DatabaseID: disktest.DatabaseID}
 	plan, err := p.Run()
 	disktest.Must(t, err)
-	if plan.Kept != 1 || m.Tree() != before {
-		t.Errorf("plan %+v, files:\n%s", plan, m.Tree())
+	if plan.Kept != 1 || disktest.Files(m) != before {
+		t.Errorf("plan %+v, files:\n%s", plan, disktest.Files(m))
 	}
 }
 

@@ -38,7 +38,7 @@ func benchStore(b *testing.B, sets bool) (*Store, *Recovered) {
 		if sets && i%4 == 0 {
 			apply(&messages.SetDataTxn{Path: fmt.Sprintf("/bench/n%07d", i-1), Data: data, Version: 1})
 		} else {
-			apply(&messages.CreateTxn{Path: fmt.Sprintf("/bench/n%07d", i), Data: data, ACL: acl, ParentCreates: int32(i)})
+			apply(&messages.CreateTxn{Path: fmt.Sprintf("/bench/n%07d", i), Data: data, ACL: acl, ParentCreates: int64(i)})
 		}
 	}
 	disktest.Must(b, r.Log.Close())

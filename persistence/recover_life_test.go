@@ -74,7 +74,7 @@ func (l *life) invent() messages.TxnBody {
 		path := fmt.Sprintf("/n%d", l.next)
 		l.nodes = append(l.nodes, path)
 		return &messages.CreateTxn{
-			Path: path, Data: make([]byte, l.rng.IntN(60)), ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(l.next),
+			Path: path, Data: make([]byte, l.rng.IntN(60)), ACL: messages.WorldACL(messages.PermAll), ParentCreates: int64(l.next),
 		}
 	case dice < 8:
 		path := l.nodes[l.rng.IntN(len(l.nodes))]

@@ -36,7 +36,7 @@ func logNodes(t *testing.T, r *Recovered, from, to int) {
 	var result tree.Result
 	for i := from; i <= to; i++ {
 		h := messages.TxnHeader{Zxid: messages.Zxid(i), Op: messages.OpCreate}
-		create := &messages.CreateTxn{Path: fmt.Sprintf("/n%d", i), ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(i)}
+		create := &messages.CreateTxn{Path: fmt.Sprintf("/n%d", i), ACL: messages.WorldACL(messages.PermAll), ParentCreates: int64(i)}
 		b, err := messages.EncodeTxn(&h, create)
 		disktest.Must(t, err)
 		disktest.Must(t, r.Log.Append(uint64(i), b))

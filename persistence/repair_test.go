@@ -69,8 +69,8 @@ func TestRepairLeavesANewDirectoryAndKeepsTheFiles(t *testing.T) {
 			if epoch, err := s.Epoch(AcceptedEpochFile); err != nil || (epoch == 7) == (name == "acceptedEpoch") {
 				t.Errorf("acceptedEpoch %d, %v", epoch, err)
 			}
-			if name != "log directory" && !strings.Contains(m.Tree(), "."+path.Base(finishedSegment)) {
-				t.Errorf("the log was not kept:\n%s", m.Tree())
+			if name != "log directory" && !strings.Contains(disktest.Files(m), "."+path.Base(finishedSegment)) {
+				t.Errorf("the log was not kept:\n%s", disktest.Files(m))
 			}
 			if repairs, _ := s.Repairs(); len(repairs) != 1 || strings.Contains(repairs[0].Problem, "remedy") {
 				t.Errorf("repairs: %+v", repairs)

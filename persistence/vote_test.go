@@ -80,7 +80,8 @@ func TestDirectoriesMustExist(t *testing.T) {
 	l := newLife(36, disk.NewMemFS())
 	l.o.MustExist = true
 	for _, dir := range []string{"/data", "/txlog"} {
-		if _, _, err := l.open(); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), dir) || l.o.FS.(*disk.MemFS).Tree() != "" {
+		_, _, err := l.open()
+		if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), dir) || disktest.Files(l.o.FS.(*disk.MemFS)) != "" {
 			t.Errorf("without %s: %v", dir, err)
 		}
 		disktest.Must(t, l.o.FS.MkdirAll(dir))

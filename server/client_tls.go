@@ -57,7 +57,7 @@ var errCertificate = errors.New("client certificate refused")
 
 // clientTLS returns the TLS configuration for client connections.
 func clientTLS(source *tlsconfig.Source, handshakes *engine.Handshakes) *tls.Config {
-	c := source.ZooKeeperServer()
+	c := source.Server()
 	c.DynamicRecordSizingDisabled = true // replies are written immediately, so small replies are small records anyway
 	c.SessionTicketsDisabled = false     // a client that reconnects then costs no signature with the private key
 	choose := c.GetConfigForClient

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 	"github.com/troupekeeper/troupe/server/client"
@@ -31,7 +30,7 @@ func newKeeperWorld(t *testing.T) *world {
 func (w *world) raiseCount(path string, count int64) {
 	w.t.Helper()
 	q := jute.PutRequest{Path: path, Mode: jute.PutCreates}
-	q.Creates, q.ExcessCreates = messages.SplitCreates(count)
+	q.Creates = count
 	_, err := w.client.Put(w.ctx, q)
 	w.must(err)
 }

@@ -116,9 +116,6 @@ func (l *Loop) Stop() {
 	l.leaveHost()
 }
 
-// Done is closed when the goroutine has ended.
-func (l *Loop) Done() <-chan struct{} { return l.done }
-
 // A busy loop checks its sockets after turnsPerLook turns. The consequences of one read so come to their end first, and the next
 // read finds more at once. Where turns are long it checks them after lookAfter, for which it reads the clock each turnsPerClock
 // turns: requests of other clients may wait there.

@@ -60,9 +60,6 @@ func NewLimitedLogger(logger zerolog.Logger, burst int, interval time.Duration, 
 	}
 }
 
-// Info starts a line at info, nil (which swallows all fields) when the reason has no token.
-func (l *LimitedLogger) Info(reason string) *zerolog.Event { return l.Event(zerolog.InfoLevel, reason) }
-
 // Event starts a line of any level. A line below the logger's level costs no token.
 func (l *LimitedLogger) Event(level zerolog.Level, reason string) *zerolog.Event {
 	event := l.On(&l.logger, level, reason)

@@ -33,7 +33,7 @@ type listCache struct {
 // zxids come from another history.
 type listVersion struct {
 	czxid, pzxid messages.Zxid
-	creates      int32
+	creates      int64
 	children     int
 }
 

@@ -252,7 +252,7 @@ func (s *walkStep) hasRoom(size int) bool {
 func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, data []byte) {
 	dst := jute.AppendBool(jute.AppendBuffer(s.c.pending.Frames, orRoot(path)), false)
 	statAt := len(dst)
-	dst = jute.AppendWalkCreates(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), &s.q, n.Creates64())
+	dst = jute.AppendWalkCreates(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), &s.q, n.Creates())
 	var acl []messages.ACL
 	if s.q.ACL {
 		acl = s.reader.shownACL(s.r, path, n.ACL())

@@ -64,7 +64,7 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 		}
 	}
 	txn := &messages.CreateTxn{Path: path, Data: q.Data, ACL: acl, Owner: ownerFor(r, op, q)}
-	txn.ParentCreates, txn.ExcessCreates = messages.SplitCreates(p.countAfter(parent.creates))
+	txn.ParentCreates = p.countAfter(parent.creates)
 	if txn.Owner.IsEphemeral() {
 		if code := p.checkEphemerals(r, path); code != messages.ErrOK {
 			return nil, code
@@ -162,7 +162,7 @@ func ownerFor(r *messages.Request, op messages.OpCode, q *jute.CreateRequest) me
 
 // enterCreate adds a node to the overlay, and updates the record of its parent.
 func (p *Processor) enterCreate(t *messages.CreateTxn, created *record, parentPath string, parent *record) {
-	parent.creates = t.ParentCreates64()
+	parent.creates = t.ParentCreates
 	parent.children++
 	parent.pzxid = p.zxid
 	p.pending.set(parentPath, parent, p.zxid)

@@ -43,7 +43,7 @@ func (r *record) stat() messages.Stat {
 }
 
 func (r *record) counters() tree.Counters {
-	return tree.Counters{Version: r.version, Aversion: r.aversion}.WithCreates(r.creates)
+	return tree.Counters{Version: r.version, Aversion: r.aversion, Creates: r.creates}
 }
 
 // sessionState is a session that is being opened or closed by a proposal.
@@ -121,7 +121,8 @@ func (p *pending) get(path string) (r record, ok bool) {
 	r.ctime, r.mtime = s.Ctime, s.Mtime
 	r.acl, r.owner = n.ACL(), n.Owner()
 	r.version, r.aversion = s.Version, s.Aversion
-	r.creates, r.children = n.Creates64(), int(s.NumChildren)
+	r.creates = n.Creates()
+	r.children = int(s.NumChildren)
 	r.data = int(s.DataLength)
 	return r, true
 }

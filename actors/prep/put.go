@@ -54,8 +54,10 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 
 // raise increases each counter in a put request to at least the corresponding value in floor.
 func raise(q *jute.PutRequest, floor tree.Counters) {
-	c := floor.Max(tree.Counters{Version: q.Version, Aversion: q.Aversion}.WithCreates(q.Creates64()))
-	q.Version, q.Aversion, q.Creates, q.ExcessCreates = c.Version, c.Aversion, c.Creates, c.ExcessCreates
+	c := floor.Max(tree.Counters{Version: q.Version, Aversion: q.Aversion, Creates: q.Creates})
+	q.Version = c.Version
+	q.Aversion = c.Aversion
+	q.Creates = c.Creates
 }
 
 // countsChild returns a parent's create count after a child has been added by a put. The `parent` record already includes the child.
@@ -74,7 +76,7 @@ func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path st
 	if q.Counted && parent.czxid >= first && seen.Creates == 0 {
 		return max(parent.creates, int64(parent.children))
 	}
-	return max(parent.creates, p.countAfter(parent.creates), seen.Above(parent.children).Creates64())
+	return max(parent.creates, p.countAfter(parent.creates), seen.Above(parent.children).Creates)
 }
 
 // checkPut runs the checks that do not depend on the tree.
@@ -91,10 +93,10 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	switch {
 	case !messages.ValidPath(q.Path), q.Path == messages.ConfigPath, creates && messages.IsBuiltIn(q.Path),
 		q.Mode < jute.PutNew, q.Mode > jute.PutCreates, q.Ctime < 0, q.Mtime < 0, q.Creates < 0, q.Owner.IsEphemeral(),
-		q.Owner.TTL() > 0 && !p.opts.ExtendedTypes, q.Creates64() > maxPutCreates:
+		q.Owner.TTL() > 0 && !p.opts.ExtendedTypes, q.Creates > maxPutCreates:
 		return messages.ErrBadArguments
 	}
-	return p.checkCreates(r, q.Path, q.Creates64())
+	return p.checkCreates(r, q.Path, q.Creates)
 }
 
 // putNew creates the node, replacing an existing childless node if there is one. `seen` holds the highest counters of any node at that
@@ -125,7 +127,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 		raise(q, seen.Above(0))
 	}
 	create := &messages.CreateTxn{Path: q.Path, Data: q.Data, ACL: q.ACL, Owner: q.Owner}
-	create.ParentCreates, create.ExcessCreates = messages.SplitCreates(parent.creates)
+	create.ParentCreates = parent.creates
 	ops = p.appendCreates(append(ops, create), q, 0)
 	if q.Aversion != 0 {
 		ops = append(ops, &messages.SetACLTxn{Path: q.Path, ACL: q.ACL, Version: q.Aversion})
@@ -138,7 +140,9 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 		return nil, code
 	}
 	node := newRecord(create, p.zxid, q.Ctime)
-	node.version, node.aversion, node.creates = q.Version, q.Aversion, q.Creates64()
+	node.version = q.Version
+	node.aversion = q.Aversion
+	node.creates = q.Creates
 	parent.pzxid = p.zxid
 	if code := p.chargeMemory(r, q.Path, old, &node); code != messages.ErrOK {
 		return nil, code
@@ -161,12 +165,13 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 // putCreates raises a node's create count. `buried` holds the highest counters of the nodes previously deleted at its path.
 func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Counters) (messages.TxnBody, messages.ErrCode) {
 	raise(q, buried.Above(node.children))
-	if q.Creates64() <= node.creates {
+	if q.Creates <= node.creates {
 		return nil, messages.ErrNodeExists
 	}
 	q.ACL = node.acl
 	body := putBody(p.appendCreates(nil, q, node.creates))
-	node.creates, node.pzxid = q.Creates64(), p.zxid
+	node.creates = q.Creates
+	node.pzxid = p.zxid
 	p.pending.set(q.Path, node, p.zxid)
 	return body, messages.ErrOK
 }
@@ -196,8 +201,9 @@ func (p *Processor) putChange(
 	p.time = p.putTime(node.owner, q.Mtime)
 	node.acl, node.version, node.aversion, node.data = q.ACL, q.Version, q.Aversion, len(q.Data)
 	node.mzxid, node.mtime = p.zxid, p.time
-	if q.Creates64() > node.creates {
-		node.creates, node.pzxid = q.Creates64(), p.zxid
+	if q.Creates > node.creates {
+		node.creates = q.Creates
+		node.pzxid = p.zxid
 	}
 	p.pending.set(q.Path, node, p.zxid)
 	p.chargeQuota(quota, q.Path, 0, growth)
@@ -216,14 +222,14 @@ func (p *Processor) putTime(owner messages.Owner, mtime int64) int64 {
 // appendCreates appends operations that raise the node's create count from its current value (`now`) to q.Creates, by creating and
 // deleting a temporary child.
 func (p *Processor) appendCreates(ops []messages.TxnBody, q *jute.PutRequest, now int64) []messages.TxnBody {
-	if q.Creates64() <= now {
+	if q.Creates <= now {
 		return ops
 	}
-	child := messages.JoinPath(q.Path, fmt.Sprintf("%010d", q.Creates64()-1))
+	child := messages.JoinPath(q.Path, fmt.Sprintf("%010d", q.Creates-1))
 	for _, taken := p.pending.get(child); taken; _, taken = p.pending.get(child) {
 		child += "-"
 	}
-	create := &messages.CreateTxn{Path: child, ACL: q.ACL, ParentCreates: q.Creates, ExcessCreates: q.ExcessCreates}
+	create := &messages.CreateTxn{Path: child, ACL: q.ACL, ParentCreates: q.Creates}
 	return append(ops, create, &messages.DeleteTxn{Path: child})
 }
 

@@ -27,7 +27,7 @@ func counting(t *testing.T, k *stage.Keeper, count int64) *kit {
 
 func (d *kit) putCount(path string, count int64) messages.ErrCode {
 	q := jute.PutRequest{Path: path, Mode: jute.PutCreates}
-	q.Creates, q.ExcessCreates = messages.SplitCreates(count)
+	q.Creates = count
 	return d.code(messages.OpPut, q.Append(nil))
 }
 
@@ -53,7 +53,7 @@ func TestSequenceNumbersContinue(t *testing.T) {
 		d.apply()
 		d.wantNumbers("/q/n-", edge+1)
 		d.apply()
-		if n, _ := d.tree.LookupString("/q"); n.Creates() != math.MaxInt32 || n.Stat().Cversion != int32(2*(edge+2)-4) {
+		if n, _ := d.tree.LookupString("/q"); n.Creates() != edge+2 || n.Stat().Cversion != int32(2*(edge+2)-4) {
 			t.Errorf("after %d: count %d, %+v", edge, n.Creates(), n.Stat())
 		}
 	}

@@ -12,7 +12,8 @@ import (
 func TestGuardComparesEveryCounter(t *testing.T) {
 	for _, node := range []jute.Guard{{Version: 1}, {Aversion: 1}, {Version: 2, Aversion: 3, Creates: 4}} {
 		d := newKit(t, stage.PrepOptions{})
-		d.wantAll(messages.ErrOK, d.put(jute.PutRequest{Path: "/a", Version: node.Version, Aversion: node.Aversion, Creates: node.Creates}))
+		put := jute.PutRequest{Path: "/a", Version: node.Version, Aversion: node.Aversion, Creates: int64(node.Creates)}
+		d.wantAll(messages.ErrOK, d.put(put))
 		g := node
 		g.Czxid = d.prep.last
 		set := jute.SetDataRequest{Path: "/a", Version: jute.GuardedVersion}

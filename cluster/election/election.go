@@ -266,9 +266,6 @@ func (e *Election) Designate(leader messages.ServerID) {
 	delete(e.suspicion.suspects, leader)
 }
 
-// Looking reports whether this server announces that it has no leader.
-func (e *Election) Looking() bool { return e.outbox.looking() }
-
 // Round returns the current round, which never decreases.
 func (e *Election) Round() uint64 { return e.outbox.round }
 

@@ -14,13 +14,13 @@ type script struct {
 	*guarantees.History
 	now     time.Duration
 	zxid    messages.Zxid
-	creates map[string]int32 // by parent
+	creates map[string]int64 // by parent
 }
 
 const sessionTimeout = 10 * time.Second
 
 func newScript(o guarantees.Options) *script {
-	s := &script{creates: map[string]int32{}}
+	s := &script{creates: map[string]int64{}}
 	o.Now = func() time.Duration { return s.now }
 	s.History = guarantees.NewHistory(o)
 	return s

@@ -59,7 +59,7 @@ func (f *longFrame) decode() (result linkDecoded) {
 	}()
 	frame := slices.Concat(f.parts...)
 	f.parts = nil
-	result.msg, _, result.err = pack.DecodePointer(frame)
+	result.msg, _, result.err = pack.Decode(frame)
 	return result
 }
 

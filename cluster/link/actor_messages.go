@@ -81,7 +81,7 @@ type Dial struct {
 func New(rt *engine.Runtime, n uint64, d Dial) *actor.Props {
 	kept := &linkOnce{}
 	return rt.ConnProps("link", n, func() actor.Actor {
-		core := newDialledStream(d.Hello, d.Options, d.Gate)
+		core := NewDialledStream(d.Hello, d.Options, d.Gate)
 		core.checkDialed = d.checkStaleAddress
 		return &linkActor{rt: rt, n: n, core: core, dial: &d, owner: d.Owner, once: kept, log: linkLog(rt)}
 	})

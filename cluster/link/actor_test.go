@@ -214,7 +214,7 @@ func TestLinkAnswersUnknownPeers(t *testing.T) {
 		})
 		w.Steps.Settle()
 		msg, rest, err := pack.Decode(heard)
-		refused, ok := msg.(messages.HelloRefused)
+		refused, ok := msg.(*messages.HelloRefused)
 		if err != nil || len(rest) > 0 || !ok || !strings.Contains(refused.Reason, c.reason) || !ended {
 			t.Errorf("%s: heard %v, %v; ended %t", name, msg, err, ended)
 		}

@@ -42,10 +42,7 @@ const (
 	saslRefused  byte = '!' // the token is the reason
 )
 
-const (
-	maxSASLSteps     = 10
-	maxSASLTokenSize = 64 << 10
-)
+const maxSASLTokenSize = 64 << 10
 
 // dial authenticates this server to the server that it has dialed.
 func (s *SASL) dial(ctx context.Context, address string, conn net.Conn) error {
@@ -65,31 +62,15 @@ func (s *SASL) dial(ctx context.Context, address string, conn net.Conn) error {
 }
 
 func (s *SASL) authenticate(host string, conn net.Conn) error {
-	e, err := s.Client.Start(host)
-	if err != nil {
-		return err
-	}
-	out, state := []byte(saslGreeting), saslContinue
-	var token []byte
-	for range maxSASLSteps {
-		reply, done, err := e.Step(token)
-		switch {
-		case err != nil:
-			return err
-		case done != (state == saslDone):
-			return errors.New("the two sides disagree on when the exchange is complete")
-		case done:
-			return nil
+	greeting := []byte(saslGreeting)
+	return sasl.Authenticate(s.Client, host, func(token []byte) ([]byte, bool, error) {
+		if _, err := conn.Write(appendToken(greeting, token)); err != nil {
+			return nil, false, err
 		}
-		if _, err := conn.Write(appendToken(out, reply)); err != nil {
-			return err
-		}
-		out = nil
-		if state, token, err = readSASLReply(conn); err != nil {
-			return err
-		}
-	}
-	return errors.New("too many steps in the SASL exchange")
+		greeting = nil
+		state, next, err := readSASLReply(conn)
+		return next, state == saslDone, err
+	})
 }
 
 func appendToken(out, token []byte) []byte {
@@ -164,7 +145,7 @@ func (s *SASL) check(conn net.Conn) error {
 	if err != nil {
 		return rejectSASL(conn, err)
 	}
-	for range maxSASLSteps - 1 {
+	for range sasl.MaxSteps - 1 {
 		token, err := readToken(conn)
 		if err != nil {
 			return err

@@ -129,14 +129,9 @@ type Stream struct {
 	heard, said, ticked int64 // when something came, went out, and was looked after: monotonic microseconds
 }
 
-// NewDialledStream begins with this side's Hello. It may be sent to at once: what is put in goes out behind the Hello.
-func NewDialledStream(hello messages.Hello, o Options) *Stream {
-	return newDialledStream(hello, o, nil)
-}
-
-// newDialledStream is NewDialledStream with an exchange of credentials, unless gate is nil. With a gate nothing may be put in before the
-// other side's Hello has arrived.
-func newDialledStream(hello messages.Hello, o Options, gate Gate) *Stream {
+// NewDialledStream returns a stream that begins with this side's Hello. Without a gate, messages may be put in immediately, and follow the
+// Hello. A gate adds an exchange of credentials, and nothing may then be put in before the other side's Hello has arrived.
+func NewDialledStream(hello messages.Hello, o Options, gate Gate) *Stream {
 	if hello.Protocol = messages.LinkProtocol; gate != nil {
 		hello.Incarnation |= credentialsFlag
 	}
@@ -215,7 +210,7 @@ func (l *Stream) frame(chunk []byte) (msg any, rest []byte, err error) {
 			l.in = append(l.in, chunk...)
 			return nil, nil, nil
 		}
-		return pack.DecodePointer(chunk)
+		return pack.Decode(chunk)
 	}
 	chunk = l.fill(pack.HeaderSize, chunk)
 	size, err := pack.FrameSize(l.in, l.frameLimit())
@@ -225,7 +220,7 @@ func (l *Stream) frame(chunk []byte) (msg any, rest []byte, err error) {
 	if chunk = l.fill(size, chunk); len(l.in) < size {
 		return nil, nil, nil
 	}
-	msg, _, err = pack.DecodePointer(l.in)
+	msg, _, err = pack.Decode(l.in)
 	if l.in = l.in[:0]; cap(l.in) > keepLinkBuffer {
 		l.in = nil
 	}

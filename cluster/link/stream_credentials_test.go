@@ -42,7 +42,7 @@ func TestDialerOfAnUnsupportedReleaseIsRefused(t *testing.T) {
 		"a call":                          {messages.ForCalls, 0, nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dialer := newDialledStream(messages.Hello{Purpose: c.purpose, From: 2, To: 1, Incarnation: 7 | c.flags}, Options{}, c.gate)
+			dialer := NewDialledStream(messages.Hello{Purpose: c.purpose, From: 2, To: 1, Incarnation: 7 | c.flags}, Options{}, c.gate)
 			if err := relay(dialer, leaderWithToken("")); c.refused {
 				wantUnsupported(t, err, 2)
 			} else if err != nil {
@@ -55,7 +55,7 @@ func TestDialerOfAnUnsupportedReleaseIsRefused(t *testing.T) {
 func TestDialedServerWithoutCredentials(t *testing.T) {
 	for _, purpose := range []messages.Purpose{messages.ForElection, messages.ForLearning} {
 		for _, incarnation := range []uint64{CandidateIncarnation, 7 << 20} {
-			dialer := newDialledStream(messages.Hello{Purpose: purpose, From: 2, To: 1}, Options{}, tokenGate{id: 2})
+			dialer := NewDialledStream(messages.Hello{Purpose: purpose, From: 2, To: 1}, Options{}, tokenGate{id: 2})
 			acceptor := NewAcceptedStream(1, incarnation, Options{})
 			if err := relay(dialer, acceptor); err != nil {
 				t.Fatal(err)

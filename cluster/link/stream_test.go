@@ -22,7 +22,8 @@ func hello(from, to messages.ServerID) messages.Hello {
 // offeredPair is both ends of a link that waits for its owner at the one that was dialled.
 func offeredPair(t testing.TB) (dialler, acceptor *Stream) {
 	t.Helper()
-	dialler, acceptor = NewDialledStream(hello(3, 1), ElectionOptions()), NewAcceptedStream(1, 99, ElectionOptions())
+	dialler = NewDialledStream(hello(3, 1), ElectionOptions(), nil)
+	acceptor = NewAcceptedStream(1, 99, ElectionOptions())
 	feed(t, acceptor, dialler.Take())
 	dialler.Wrote(nil)
 	if acceptor.phase != linkAsks || acceptor.peer != hello(3, 1) {
@@ -142,7 +143,7 @@ func TestLinkChecksTheAnswer(t *testing.T) {
 		{messages.HelloRefused{Reason: "not today"}, "the other side refused the link: not today"},
 		{messages.Ack{}, "unexpected message of type *messages.Ack"},
 	} {
-		_, err := NewDialledStream(hello(3, 1), ElectionOptions()).Bytes(clustertest.Frames(t, c.answer))
+		_, err := NewDialledStream(hello(3, 1), ElectionOptions(), nil).Bytes(clustertest.Frames(t, c.answer))
 		if err == nil || !strings.Contains(err.Error(), c.word) {
 			t.Errorf("%+v: %v, want %q", c.answer, err, c.word)
 		}
@@ -222,7 +223,7 @@ func TestLinkTakesNothingOutOfPlace(t *testing.T) {
 func TestLinkRefusalFitsIntoAGreeting(t *testing.T) {
 	acceptor := NewAcceptedStream(1, 99, ElectionOptions())
 	acceptor.Reject(strings.Repeat("because ", 1000))
-	_, err := NewDialledStream(hello(3, 1), ElectionOptions()).Bytes(acceptor.Take())
+	_, err := NewDialledStream(hello(3, 1), ElectionOptions(), nil).Bytes(acceptor.Take())
 	if !errors.Is(err, ErrRejected) {
 		t.Fatal(err)
 	}
@@ -231,7 +232,7 @@ func TestLinkRefusalFitsIntoAGreeting(t *testing.T) {
 func TestLinkOutputIsBounded(t *testing.T) {
 	o := ElectionOptions()
 	o.OutputLimit = 10_000
-	l := NewDialledStream(hello(3, 1), o)
+	l := NewDialledStream(hello(3, 1), o, nil)
 	chunk := messages.SnapChunk{Records: make([]byte, 1000)}
 	for i := range 20 {
 		if i == 4 && l.Take() == nil { // taken is not written
@@ -372,7 +373,7 @@ func FuzzLink(f *testing.F) {
 			case 0:
 				return NewAcceptedStream(1, 99, ElectionOptions())
 			case 1:
-				return NewDialledStream(hello(3, 1), ElectionOptions())
+				return NewDialledStream(hello(3, 1), ElectionOptions(), nil)
 			}
 			l, _ := greetedPair(t)
 			return l

@@ -29,7 +29,8 @@ func TestLearnerProvesTheTokenOnlyOnce(t *testing.T) {
 		lacks           bool
 	}{{secret, secret, false}, {secret, "another", true}, {secret, "", true}, {"", secret, false}, {"", "", false}} {
 		hello := messages.Hello{Purpose: messages.ForLearning, From: 2, To: 1, Incarnation: 7}
-		learner, leader := newDialledStream(hello, LearningOptions(), tokenGate{2, c.learner}), leaderWithToken(c.leader)
+		learner := NewDialledStream(hello, LearningOptions(), tokenGate{2, c.learner})
+		leader := leaderWithToken(c.leader)
 		pass := func(from, to *Stream) []byte {
 			out := from.Take()
 			sent := bytes.Clone(out)

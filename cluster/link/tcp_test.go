@@ -175,7 +175,7 @@ func TestTCPAnswersGarbage(t *testing.T) {
 		_, err = heard.ReadFrom(conn)
 		_ = conn.Close()
 		msg, _, _ := pack.Decode(heard.Bytes())
-		if _, refused := msg.(messages.HelloRefused); err != nil || refused != (len(says) >= pack.HeaderSize) {
+		if _, refused := msg.(*messages.HelloRefused); err != nil || refused != (len(says) >= pack.HeaderSize) {
 			t.Errorf("%q: heard %v, %v", says, msg, err)
 		}
 	}

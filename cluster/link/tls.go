@@ -36,7 +36,7 @@ func NewTLS(o TLSOptions) Network {
 type tlsNetwork struct{ opts TLSOptions }
 
 func (n tlsNetwork) listen(address string) (engine.Acceptor, error) {
-	config := n.opts.Source.ZooKeeperServer()
+	config := n.opts.Source.Server()
 	negotiation := engine.Negotiation{FirstByte: handshakeTimeout, Timeout: handshakeTimeout, Watch: n.opts.Source.Watch}
 	if n.opts.AcceptPlain {
 		negotiation.FirstByte = cmp.Or(n.opts.FirstByte, handshakeTimeout)

@@ -22,7 +22,7 @@ type counterState struct {
 	zxid messages.Zxid
 	stat messages.Stat
 	data string
-	next int32 // sequence number of the next child
+	next int64 // sequence number of the next child
 }
 
 // grant records a new session and when its client received it.

@@ -126,7 +126,7 @@ func (h *history) restore(by string, z, backup messages.Zxid, t *tree.Tree) {
 	e := entry{header: messages.TxnHeader{Zxid: z}, by: by}
 	t.Walk(func(_ []byte, n tree.Node) bool {
 		e.restored = append(e.restored, guarantees.Node{
-			Path: n.Path(), Data: bytes.Clone(n.Data()), ACL: n.ACL(), Owner: n.Owner(), Stat: n.Stat(), Creates: n.Creates64(),
+			Path: n.Path(), Data: bytes.Clone(n.Data()), ACL: n.ACL(), Owner: n.Owner(), Stat: n.Stat(), Creates: n.Creates(),
 		})
 		return true
 	})

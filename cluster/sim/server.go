@@ -167,7 +167,7 @@ func (s *server) start() {
 		s.kill("cannot start: " + err.Error())
 		s.w.later(time.Second, s.start)
 	} else if err != nil {
-		s.w.fail("start", "%s cannot start: %v\n%s", s.name, err, s.disk.Tree())
+		s.w.fail("start", "%s cannot start: %v\n%s", s.name, err, disktest.Files(s.disk))
 	}
 }
 

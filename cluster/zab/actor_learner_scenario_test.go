@@ -206,7 +206,7 @@ func transactions(s *step, key string, nodes bool) (items []messages.Proposal) {
 			Body:   &messages.CreateSessionTxn{Timeout: 1000, Password: make([]byte, messages.PasswordLength)},
 		}
 		if nodes {
-			p.Body = &messages.CreateTxn{Path: "/n" + z.String(), ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(len(items) + 1)}
+			p.Body = &messages.CreateTxn{Path: "/n" + z.String(), ACL: messages.WorldACL(messages.PermAll), ParentCreates: int64(len(items) + 1)}
 		}
 		var err error
 		p.Encoded, err = messages.EncodeTxn(&p.Header, p.Body)

@@ -50,7 +50,7 @@ func newProposalRun(t testing.TB) *proposalRun {
 // linkedStreams is both ends of a link that has just come up.
 func linkedStreams(t testing.TB) (dialler, acceptor *link.Stream) {
 	o := link.LearningOptions()
-	dialler = link.NewDialledStream(messages.Hello{Purpose: messages.ForLearning, From: 2, To: 1}, o)
+	dialler = link.NewDialledStream(messages.Hello{Purpose: messages.ForLearning, From: 2, To: 1}, o, nil)
 	acceptor = link.NewAcceptedStream(1, 1, o)
 	greeting := dialler.Take()
 	_, err1 := acceptor.Bytes(greeting)

@@ -226,9 +226,6 @@ func (l *Leader) Flush() []LeaderSend {
 // Ended tells whether this leader has ended, and why.
 func (l *Leader) Ended() (reason string, ended bool) { return l.reason, l.ended }
 
-// Epoch is the one that this leader has begun, 0 until it is known.
-func (l *Leader) Epoch() uint32 { return l.epoch }
-
 // Active tells whether the leader is established.
 func (l *Leader) Active() bool { return l.epoch != 0 && l.establishing == nil && !l.ended }
 

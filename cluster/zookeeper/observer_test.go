@@ -161,7 +161,7 @@ func opened(zxid messages.Zxid) *txn.Txn {
 func created(zxid messages.Zxid, xid int32) *txn.Txn {
 	return &txn.Txn{
 		Header: messages.TxnHeader{Zxid: zxid, Session: someSession, Xid: xid, Op: messages.OpCreate},
-		Body:   &messages.CreateTxn{Path: fmt.Sprintf("/n%d", xid), ACL: messages.WorldACL(messages.PermAll), ParentCreates: xid},
+		Body:   &messages.CreateTxn{Path: fmt.Sprintf("/n%d", xid), ACL: messages.WorldACL(messages.PermAll), ParentCreates: int64(xid)},
 	}
 }
 

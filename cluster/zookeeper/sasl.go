@@ -18,37 +18,19 @@ const (
 	saslDone     int32 = 1
 	saslRefused  int32 = -1
 
-	maxSASLSteps     = 10
 	maxSASLTokenSize = 64 << 10
 )
 
 // authenticate authenticates this server to the ZooKeeper server on conn, before the first packet. host is that server's host name.
 func authenticate(conn io.ReadWriter, login sasl.Mechanism, host string) error {
-	exchange, err := login.Start(host)
-	if err != nil {
-		return err
-	}
-	state := saslContinue
-	var token []byte
-	for range maxSASLSteps {
-		reply, done, err := exchange.Step(token)
-		switch {
-		case err != nil:
-			return err
-		case done != (state == saslDone):
-			return errors.New("the two sides disagree on when the exchange is complete")
-		case done:
-			return nil
-		}
+	return sasl.Authenticate(login, host, func(token []byte) ([]byte, bool, error) {
 		packet := binary.BigEndian.AppendUint64(nil, saslMagic)
-		if _, err := conn.Write(jute.AppendBuffer(jute.AppendInt(packet, saslContinue), reply)); err != nil {
-			return err
+		if _, err := conn.Write(jute.AppendBuffer(jute.AppendInt(packet, saslContinue), token)); err != nil {
+			return nil, false, err
 		}
-		if state, token, err = readSASL(conn); err != nil {
-			return err
-		}
-	}
-	return errors.New("too many steps in the SASL exchange")
+		state, next, err := readSASL(conn)
+		return next, state == saslDone, err
+	})
 }
 
 func readSASL(r io.Reader) (state int32, token []byte, err error) {

@@ -26,7 +26,7 @@ func readsBack[R any](t *testing.T, record []byte, decode func(*Decoder) R, enco
 // FuzzExtensionRecords reads the records that ZooKeeper does not have. The requests must read back, and the replies must not have more
 // entries than bytes.
 func FuzzExtensionRecords(f *testing.F) {
-	f.Add((&PutRequest{Path: "/a", ACL: messages.WorldACL(messages.PermAll), Creates: math.MaxInt32, ExcessCreates: 1}).Append(nil))
+	f.Add((&PutRequest{Path: "/a", ACL: messages.WorldACL(messages.PermAll), Creates: math.MaxInt32 + 1}).Append(nil))
 	f.Add((&WalkRequest{Path: "/a", Find: messages.Find{Name: "*"}, LongCreates: true}).Append(nil))
 	f.Add(AppendBool(AppendBool((&WalkRequest{Path: "/a"}).Append(nil), false), true))
 	f.Add((&CheckStatRequest{Path: "/a"}).Append(nil))

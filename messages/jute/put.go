@@ -36,21 +36,17 @@ type PutRequest struct {
 	Ctime, Mtime int64 // Unix milliseconds
 	Version      int32 // data version
 	Aversion     int32 // ACL version
-	Creates      int32 // number of children ever created, which is also the next sequence number
+	// Creates is the number of children ever created, which is also the next sequence number. If it is above 2³¹-1, the put fails with
+	// ErrBadArguments unless every member has keeper.compatible.
+	Creates int64
 	// Counted indicates that the parent's create count already includes this node, because an earlier put gave the parent its original
 	// count. Otherwise the count rises by one, as with any create. Setting Counted lowers the parent's cversion. The leader therefore
 	// honors it only if the same session created the parent with a put, and no node was previously deleted at the parent's path.
 	Counted bool
-	// ExcessCreates is the part of the count above 2³¹-1; see messages.SplitCreates. Unless it is 0, the put fails with ErrBadArguments
-	// if a member lacks keeper.compatible.
-	ExcessCreates int64
 	// Stored indicates that Data comes from a snapshot or a transaction log, and not from a reply. Custom stages have already had the
 	// opportunity to replace such a value, and cannot replace it again.
 	Stored bool
 }
-
-// Creates64 returns the complete count of creates.
-func (r *PutRequest) Creates64() int64 { return int64(r.Creates) + r.ExcessCreates }
 
 // longCreates replaces a count of creates above 2³¹-1, which then follows as a long.
 const longCreates = math.MinInt32
@@ -61,10 +57,10 @@ func (r *PutRequest) Append(dst []byte) []byte {
 	dst = AppendACL(AppendBuffer(dst, r.Data), r.ACL)
 	dst = AppendLong(AppendLong(AppendLong(dst, int64(r.Owner)), r.Ctime), r.Mtime)
 	dst = AppendInt(AppendInt(dst, r.Version), r.Aversion)
-	if r.ExcessCreates != 0 {
-		dst = AppendLong(AppendBool(AppendInt(dst, longCreates), r.Counted), r.Creates64())
+	if r.Creates > math.MaxInt32 {
+		dst = AppendLong(AppendBool(AppendInt(dst, longCreates), r.Counted), r.Creates)
 	} else {
-		dst = AppendBool(AppendInt(dst, r.Creates), r.Counted)
+		dst = AppendBool(AppendInt(dst, int32(r.Creates)), r.Counted)
 	}
 	if r.Stored {
 		dst = AppendBool(dst, true)
@@ -76,11 +72,11 @@ func (r *PutRequest) Append(dst []byte) []byte {
 func DecodePutRequest(d *Decoder) PutRequest {
 	r := PutRequest{
 		Path: d.String(), Mode: PutMode(d.Int()), Data: d.Buffer(), ACL: DecodeACL(d), Owner: messages.Owner(d.Long()),
-		Ctime: d.Long(), Mtime: d.Long(), Version: d.Int(), Aversion: d.Int(), Creates: d.Int(), Counted: d.Bool(),
+		Ctime: d.Long(), Mtime: d.Long(), Version: d.Int(), Aversion: d.Int(), Creates: int64(d.Int()), Counted: d.Bool(),
 	}
 	if r.Creates == longCreates && len(d.Rest()) >= 8 {
 		if count := d.Long(); count > math.MaxInt32 {
-			r.Creates, r.ExcessCreates = messages.SplitCreates(count)
+			r.Creates = count
 		}
 	}
 	r.Stored = len(d.Rest()) > 0 && d.Bool()

@@ -130,14 +130,13 @@ type WalkReply struct {
 
 // WalkEntry is one node. If the client may not read it, only Path and Denied are set, and its descendants are skipped.
 type WalkEntry struct {
-	Path          string
-	Denied        bool
-	Stat          messages.Stat
-	Owner         messages.Owner
-	Creates       int32
-	Data          []byte
-	ACL           []messages.ACL
-	ExcessCreates int64 // the part of the count above 2³¹-1; see messages.SplitCreates
+	Path    string
+	Denied  bool
+	Stat    messages.Stat
+	Owner   messages.Owner
+	Creates int64
+	Data    []byte
+	ACL     []messages.ACL
 }
 
 // AppendWalkCreates appends a node's count of creates in the form that the request allows.
@@ -155,9 +154,11 @@ func DecodeWalkReply(d *Decoder) WalkReply {
 	for range n {
 		e := WalkEntry{Path: d.String(), Denied: d.Bool()}
 		if !e.Denied {
-			e.Stat, e.Owner, e.Creates = DecodeStat(d), messages.Owner(d.Long()), d.Int()
+			e.Stat = DecodeStat(d)
+			e.Owner = messages.Owner(d.Long())
+			e.Creates = int64(d.Int())
 			if e.Creates == longCreates {
-				e.Creates, e.ExcessCreates = messages.SplitCreates(d.Long())
+				e.Creates = d.Long()
 			}
 			e.ACL, e.Data = DecodeACL(d), d.Buffer()
 		}

@@ -36,7 +36,7 @@ func TestAllocationsOfMessages(t *testing.T) {
 			}
 		}
 		got := testing.AllocsPerRun(500, func() {
-			if _, _, err := DecodePointer(buf); err != nil {
+			if _, _, err := Decode(buf); err != nil {
 				t.Fatal(err)
 			}
 		})

@@ -54,22 +54,12 @@ func FrameSize(data []byte, limit int) (int, error) {
 	return HeaderSize + h.length, nil
 }
 
-// Decode reads the frame that data starts with. The message is a value (messages.Touch), a transaction body a pointer
-// (*messages.DeleteTxn); it shares nothing with data. rest is what lies behind the frame, or all of data after an
-// error that leaves its end in doubt. Errors wrap one of this package's.
+// Decode reads the frame that data starts with. The message is a pointer, such as *messages.Touch, and shares no memory with data. rest is
+// the data after the frame, or all of data after an error that leaves the frame's end in doubt. Errors wrap one of this package's.
 func Decode(data []byte) (msg any, rest []byte, err error) {
 	h, body, rest, err := split(data)
 	if err == nil {
 		msg, err = h.decodeBody(body)
-	}
-	return msg, rest, err
-}
-
-// DecodePointer is Decode for who sends messages on: all of them are pointers (*messages.Touch), which costs a copy less.
-func DecodePointer(data []byte) (msg any, rest []byte, err error) {
-	h, body, rest, err := split(data)
-	if err == nil {
-		msg, err = h.decodePointer(body)
 	}
 	return msg, rest, err
 }
@@ -97,16 +87,7 @@ func checksumError(h header, got uint32) error {
 	return fmt.Errorf("%w: %v of %d bytes has checksum %08x, but its header has %08x", ErrChecksum, h.code, h.length, got, h.sum)
 }
 
-// decodeBody gives transaction bodies as pointers and all other messages as values.
 func (h *header) decodeBody(body []byte) (any, error) {
-	msg, err := h.decodePointer(body)
-	if err != nil || byCode[h.code].txn {
-		return msg, err
-	}
-	return reflect.ValueOf(msg).Elem().Interface(), nil
-}
-
-func (h *header) decodePointer(body []byte) (any, error) {
 	m := byCode[h.code]
 	if m == nil {
 		return nil, fmt.Errorf("%w: %d", ErrType, uint16(h.code))

@@ -4,8 +4,9 @@ import (
 	"math"
 	"reflect"
 
-	"github.com/troupekeeper/troupe/messages"
 	"pgregory.net/rapid"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // genMessage draws a message of the given type, any field of it: extreme numbers, nil and empty kept apart.
@@ -106,9 +107,8 @@ func genTxn(t *rapid.T, typ reflect.Type) messages.TxnBody {
 	}
 	v := reflect.New(typ)
 	genValue(t, v.Elem())
-	if c, ok := v.Interface().(*messages.CreateTxn); ok { // the two fields are one number
-		count := rapid.OneOf(rapid.Int64Range(math.MinInt32, math.MaxInt32), rapid.Int64Min(0)).Draw(t, "creates")
-		c.ParentCreates, c.ExcessCreates = messages.SplitCreates(count)
+	if c, ok := v.Interface().(*messages.CreateTxn); ok {
+		c.ParentCreates = rapid.OneOf(rapid.Int64Range(math.MinInt32, math.MaxInt32), rapid.Int64Min(0)).Draw(t, "creates")
 	}
 	return withLists(v.Interface().(messages.TxnBody))
 }

@@ -52,7 +52,7 @@ func TestFramesNeverChange(t *testing.T) {
 			if err != nil || !bytes.Equal(frame, want) {
 				t.Errorf("%s: %+v is\n%x, recorded is\n%x %v", name, msg, frame, want, err)
 			}
-			if got, rest, err := Decode(want); err != nil || len(rest) > 0 || !reflect.DeepEqual(got, msg) {
+			if got, rest, err := decodeValue(want); err != nil || len(rest) > 0 || !reflect.DeepEqual(got, msg) {
 				t.Errorf("%s reads as\n%+v, %d bytes left, %v; it was\n%+v", name, got, len(rest), err, msg)
 			}
 		}
@@ -206,5 +206,8 @@ func (f *filler) txn(typ reflect.Type) messages.TxnBody {
 	}
 	v := reflect.New(typ)
 	f.fill(v.Elem())
+	if c, ok := v.Interface().(*messages.CreateTxn); ok { // the recorded frames have counts of 32 bits
+		c.ParentCreates = int64(int32(c.ParentCreates))
+	}
 	return withLists(v.Interface().(messages.TxnBody))
 }

@@ -5,9 +5,10 @@ import (
 	"reflect"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/msgpack"
-	"pgregory.net/rapid"
 )
 
 // TestHotMessagesAreTheLibrarys compares the handwritten encoding with the library's, and checks that the library can decode it.
@@ -50,7 +51,7 @@ func TestRequestsShareIdentities(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	msg, _, err := DecodePointer(frame)
+	msg, _, err := Decode(frame)
 	if err != nil || !reflect.DeepEqual(msg, &sent) {
 		t.Fatalf("%+v became %+v, %v", &sent, msg, err)
 	}

@@ -9,8 +9,9 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/troupekeeper/troupe/messages"
 	"pgregory.net/rapid"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 func TestEveryMessageRoundTrips(t *testing.T) {
@@ -25,7 +26,7 @@ func TestEveryMessageRoundTrips(t *testing.T) {
 					t.Fatal(err)
 				}
 				frame := bytes.TrimPrefix(data, prefix)
-				got, rest, err := Decode(append(frame, 1, 2, 3))
+				got, rest, err := decodeValue(append(frame, 1, 2, 3))
 				clear(frame) // what came out must not share the bytes
 				if err != nil || !bytes.Equal(rest, []byte{1, 2, 3}) {
 					t.Fatalf("%+v: %v, rest %x", want, err, rest)
@@ -37,7 +38,7 @@ func TestEveryMessageRoundTrips(t *testing.T) {
 				if size, err := FrameSize(append(whole, 1), 0); err != nil || size != len(whole) {
 					t.Fatalf("a frame of %d bytes looks like one of %d: %v", len(whole), size, err)
 				}
-				if p, _, err := DecodePointer(whole); err != nil || !reflect.DeepEqual(p, pointerTo(want)) {
+				if p, _, err := Decode(whole); err != nil || !reflect.DeepEqual(p, pointerTo(want)) {
 					t.Fatalf("as a pointer %#v (%v), want %#v", p, err, want)
 				}
 				if code, ok := CodeOf(got); !ok || code != r.code || code.String() != typ.Name() {
@@ -103,7 +104,7 @@ func TestAnyFlippedBitIsNoticed(t *testing.T) {
 	for bit := range len(frame) * 8 {
 		damaged := bytes.Clone(frame)
 		damaged[bit/8] ^= 1 << (bit % 8)
-		got, rest, err := Decode(damaged)
+		got, rest, err := decodeValue(damaged)
 		if got != nil || err == nil {
 			t.Fatalf("bit %d: %+v", bit, got)
 		}
@@ -135,7 +136,7 @@ func TestEachCutIsTruncated(t *testing.T) {
 		t.Fatal(err)
 	}
 	for cut := range frame {
-		if _, rest, err := Decode(frame[:cut]); !errors.Is(err, ErrTruncated) || len(rest) != cut {
+		if _, rest, err := decodeValue(frame[:cut]); !errors.Is(err, ErrTruncated) || len(rest) != cut {
 			t.Errorf("%d of %d bytes: %v", cut, len(frame), err)
 		}
 	}
@@ -180,7 +181,7 @@ func TestDecodeRefuses(t *testing.T) {
 		"proposal of nothing": {frameOf(1, 3, []byte{0x93, 0, 1, 0xc4, 0}), ErrBody, true, "transaction"},
 		"another transaction": {frameOf(1, 82, bodyOf(t, &messages.CloseSessionTxn{})), ErrBody, true, "type *messages.CloseSessionTxn"},
 	} {
-		got, rest, err := Decode(append(c.frame, 9))
+		got, rest, err := decodeValue(append(c.frame, 9))
 		if got != nil || !errors.Is(err, c.want) || !bytes.Contains([]byte(err.Error()), []byte(c.contains)) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
@@ -231,7 +232,7 @@ func TestLengthsAllocateNothing(t *testing.T) {
 		frame := frameOf(Version, r.code, body)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, _, err := Decode(frame)
+		_, _, err := decodeValue(frame)
 		runtime.ReadMemStats(&after)
 		if got := after.TotalAlloc - before.TotalAlloc; err == nil || got > 17*size {
 			t.Errorf("%v: %d bytes allocated, %v", r.code, got, err)
@@ -266,10 +267,10 @@ func FuzzPack(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, code uint16, body []byte) {
 		// The bytes as they are: hardly ever a frame, but never a panic.
-		if _, _, err := Decode(body); err == nil {
+		if _, _, err := decodeValue(body); err == nil {
 			t.Log("a frame was guessed")
 		}
-		msg, rest, err := Decode(frameOf(Version, Code(code), body))
+		msg, rest, err := decodeValue(frameOf(Version, Code(code), body))
 		if err != nil {
 			if !errors.Is(err, ErrType) && !errors.Is(err, ErrBody) {
 				t.Fatalf("not a sentinel: %v", err)
@@ -283,7 +284,7 @@ func FuzzPack(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%#v was decoded but can't be encoded: %v", msg, err)
 		}
-		msg2, _, err := Decode(again)
+		msg2, _, err := decodeValue(again)
 		if err != nil {
 			t.Fatalf("%#v: %v", msg, err)
 		}
@@ -294,8 +295,17 @@ func FuzzPack(f *testing.F) {
 }
 
 func TestErrorsTellTheUnexpectedEnd(t *testing.T) {
-	_, _, err := Decode(frameOf(Version, 26, []byte{0x92, 1}))
+	_, _, err := decodeValue(frameOf(Version, 26, []byte{0x92, 1}))
 	if !errors.Is(err, ErrBody) || !errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		t.Error(err)
 	}
+}
+
+// decodeValue is Decode, except that it returns a message other than a transaction body as a value, as the generators do.
+func decodeValue(data []byte) (msg any, rest []byte, err error) {
+	msg, rest, err = Decode(data)
+	if _, isTxn := msg.(messages.TxnBody); err != nil || isTxn {
+		return msg, rest, err
+	}
+	return reflect.ValueOf(msg).Elem().Interface(), rest, nil
 }

@@ -5,9 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"slices"
 	"sort"
-	"strings"
 	"sync"
 	"time"
 )
@@ -311,20 +309,4 @@ func (m *MemFS) now() time.Time {
 		return time.Time{}
 	}
 	return m.Now()
-}
-
-// Tree returns every file with its size, one "path size" a line, for tests.
-func (m *MemFS) Tree() string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	var lines []string
-	for dir, d := range m.dirs {
-		for name, node := range d.names {
-			if node != nil {
-				lines = append(lines, fmt.Sprintf("%s %d\n", path.Join(dir, name), node.size))
-			}
-		}
-	}
-	slices.Sort(lines)
-	return strings.Join(lines, "")
 }

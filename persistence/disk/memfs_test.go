@@ -53,7 +53,7 @@ func TestStrictCrash(t *testing.T) {
 	if got := contents(t, c, "/d/synced"); got != "old contents" {
 		t.Errorf("%q", got)
 	}
-	if got := c.Tree(); got != "/d/nameless 0\n/d/synced 12\n" {
+	if got := disktest.Files(c); got != "/d/nameless 0\n/d/synced 12\n" {
 		t.Errorf("files: %s", got)
 	}
 	if _, err := c.ReadDir("/d/sub"); err == nil {
@@ -68,7 +68,7 @@ func TestStrictCrash(t *testing.T) {
 		t.Errorf("the original became %q", got[:12])
 	}
 	// What survived a crash is durable.
-	if got := c.CrashClone(nil).Tree(); got != c.Tree() {
+	if got := disktest.Files(c.CrashClone(nil)); got != disktest.Files(c) {
 		t.Errorf("second crash: %s", got)
 	}
 }

@@ -2,6 +2,11 @@ package disktest
 
 import (
 	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
@@ -67,4 +72,24 @@ func RemoveAll(t T, fsys disk.FS, name string) {
 		}
 	}
 	Must(t, fsys.Remove(name))
+}
+
+// Files returns a line "PATH SIZE" for every file of a MemFS, in ascending order.
+func Files(m *disk.MemFS) string {
+	lines := append(filesBelow(m, "/"), filesBelow(m, ".")...)
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}
+
+func filesBelow(m *disk.MemFS, dir string) (lines []string) {
+	names, _ := m.ReadDir(dir) // a directory that was removed concurrently has no files
+	for _, name := range names {
+		file := path.Join(dir, name)
+		if info, err := m.Stat(file); err == nil && info.IsDir {
+			lines = append(lines, filesBelow(m, file)...)
+		} else if err == nil {
+			lines = append(lines, fmt.Sprintf("%s %d\n", file, info.Size))
+		}
+	}
+	return lines
 }

@@ -160,7 +160,7 @@ func (r *reader) lastDeletion(path string) (*Subtree, error) {
 func (s *Subtree) hasAllCreated() bool {
 	top, _ := s.Tree.LookupString(s.Path)
 	for _, n := range top.Sorted {
-		if n.Creates64() != int64(n.NumChildren()) {
+		if n.Creates() != int64(n.NumChildren()) {
 			return false
 		}
 	}

@@ -12,11 +12,12 @@ import (
 )
 
 type node struct {
-	Path             string
-	Data             []byte
-	ACL              []messages.ACL
-	Ctime, Mtime     int64
-	Version, Creates int32
+	Path         string
+	Data         []byte
+	ACL          []messages.ACL
+	Ctime, Mtime int64
+	Version      int32
+	Creates      int64
 }
 
 func nodesOf(s *history.Subtree) (nodes []node) {

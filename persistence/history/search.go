@@ -58,7 +58,7 @@ func (r *reader) present(path string) (stat messages.Stat, original bool) {
 		for original && path != messages.RootPath {
 			path = messages.ParentPath(path)
 			n, _ := t.LookupString(path)
-			lost := n.Creates64() - int64(n.NumChildren())
+			lost := n.Creates() - int64(n.NumChildren())
 			original = lost < 0 || (lost == 0 && path != messages.RootPath) // no transaction creates /zookeeper
 		}
 	})

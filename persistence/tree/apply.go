@@ -147,7 +147,7 @@ func (t *Tree) create(h *messages.TxnHeader, b *messages.CreateTxn, out *Result,
 	if b.Owner.TTL() > 0 {
 		out.TTLCreated++
 	}
-	t.touchParent(h.Zxid, parentPath, parent, b.ParentCreates64())
+	t.touchParent(h.Zxid, parentPath, parent, b.ParentCreates)
 	n := Node{t, slot}
 	op.Stat = messages.Stat{
 		Czxid: h.Zxid, Mzxid: h.Zxid, Pzxid: h.Zxid, Ctime: h.Time, Mtime: h.Time,

@@ -219,7 +219,7 @@ func (t *Tree) copyNode(parent uint32, n Node) uint32 {
 	nd.mzxid, nd.times, nd.version = stat.Mzxid, t.timesOf(stat.Ctime, stat.Mtime), stat.Version
 	if n.node().dir() != none {
 		t.dirFor(slot).pzxid = stat.Pzxid
-		t.setCreates(slot, n.Creates64())
+		t.setCreates(slot, n.Creates())
 	}
 	return slot
 }

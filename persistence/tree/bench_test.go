@@ -15,7 +15,7 @@ func benchTree(tb testing.TB, n int) *Tree {
 	acl := messages.WorldACL(messages.PermAll)
 	data := make([]byte, 100)
 	h := messages.TxnHeader{Time: 1700000000000}
-	apply := func(path string, creates int32) {
+	apply := func(path string, creates int64) {
 		h.Zxid++
 		h.Time++
 		if err := t.Apply(&h, &messages.CreateTxn{Path: path, Data: data, ACL: acl, ParentCreates: creates}, &out); err != nil {
@@ -24,7 +24,7 @@ func benchTree(tb testing.TB, n int) *Tree {
 	}
 	apply("/bench", 1)
 	for i := range n {
-		apply(fmt.Sprintf("/bench/n%07d", i), int32(i+1))
+		apply(fmt.Sprintf("/bench/n%07d", i), int64(i+1))
 	}
 	return t
 }
@@ -156,7 +156,8 @@ func BenchmarkCreate(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		h.Zxid++
-		body.Path, body.ParentCreates = paths[i], int32(i+1)
+		body.Path = paths[i]
+		body.ParentCreates = int64(i + 1)
 		if err := t.Apply(&h, &body, &out); err != nil {
 			b.Fatal(err)
 		}

@@ -38,7 +38,7 @@ type tombstoneRecord struct {
 }
 
 func (r *tombstoneRecord) counters() Counters {
-	return Counters{Version: r.Version, Aversion: r.Aversion}.WithCreates(r.Creates)
+	return Counters{Version: r.Version, Aversion: r.Aversion, Creates: r.Creates}
 }
 
 // IsExtension reports whether the record carries additional tree state instead of an ACL.
@@ -58,12 +58,12 @@ func (e *extension) aclRecord() *ACLRecord {
 	for _, entries := range []map[uint64]Counters{s.exact, s.large} {
 		for _, hash := range slices.Sorted(maps.Keys(entries)) {
 			c := entries[hash]
-			r.Paths = append(r.Paths, tombstoneRecord{hash, c.Version, c.Aversion, c.Creates64()})
+			r.Paths = append(r.Paths, tombstoneRecord{hash, c.Version, c.Aversion, c.Creates})
 		}
 	}
 	for i, c := range s.buckets {
 		if c != (Counters{}) {
-			r.Buckets = append(r.Buckets, tombstoneRecord{uint64(i), c.Version, c.Aversion, c.Creates64()})
+			r.Buckets = append(r.Buckets, tombstoneRecord{uint64(i), c.Version, c.Aversion, c.Creates})
 		}
 	}
 	id := messages.Identity{Scheme: extensionScheme, ID: base64.StdEncoding.EncodeToString(msgpack.Append(nil, &r))}

@@ -57,11 +57,11 @@ func (l *FuzzyLoader) create(h *messages.TxnHeader, b *messages.CreateTxn) error
 	d := l.t.dirFor(parent)
 	creates := b.ParentCreates
 	if creates == -1 { // omitted; other negative counts have wrapped
-		creates = d.creates + 1
+		creates = int64(d.creates + 1)
 	}
-	if creates > d.creates {
+	if creates > int64(d.creates) {
 		d.pzxid = h.Zxid
-		t.setCreates(parent, int64(creates))
+		t.setCreates(parent, creates)
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func TestWorkThatIsDone(t *testing.T) {
 	}
 	for path, want := range map[string]struct {
 		pzxid   messages.Zxid
-		creates int32
+		creates int64
 		perms   messages.Perm
 	}{
 		"/": {0, 1, messages.PermAll}, "/a": {8, 2, messages.PermRead}, "/a/b": {8, 0, messages.PermRead}, "/d": {4, 2, messages.PermAll},

@@ -38,7 +38,7 @@ func goldenRecords() (all []interface{ encode([]byte) []byte }) {
 				&SessionRecord{ID: messages.SessionID(-v), Timeout: int32(small), Password: long[:n]},
 				&NodeRecord{
 					Slot: small, Parent: small / 2, Name: long[:n/2], Data: long[:n], Czxid: 3, Mzxid: messages.Zxid(v), Pzxid: 3,
-					Ctime: int64(v), Mtime: -int64(v), Version: int32(small), Creates: -int32(small), Owner: messages.Owner(v),
+					Ctime: int64(v), Mtime: -int64(v), Version: int32(small), Creates: int64(-int32(small)), Owner: messages.Owner(v),
 					ACL: small, Aversion: 1,
 				},
 				&EndRecord{Nodes: uint64(small), Digest: v})

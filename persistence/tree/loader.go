@@ -178,7 +178,7 @@ func (t *Tree) setRecord(slot, parent uint32, r *NodeRecord, acl uint32) {
 	}
 	if i := nd.dir(); i != none {
 		t.dirs.at(i).pzxid = r.Pzxid
-		t.setCreates(slot, r.Creates64())
+		t.setCreates(slot, r.Creates)
 	}
 	t.outliers.trackValue(slot, len(r.Data))
 	if r.Owner != 0 || r.Aversion != 0 {

@@ -26,7 +26,7 @@ type modelNode struct {
 	acl     []messages.ACL
 	owner   messages.Owner
 	stat    messages.Stat // Cversion, DataLength, NumChildren and EphemeralOwner are computed
-	creates int32
+	creates int64
 }
 
 func newModel() *model {
@@ -63,7 +63,7 @@ func (m *model) stat(path string) messages.Stat {
 	n := m.nodes[path]
 	st := n.stat
 	st.NumChildren = int32(len(m.children(path)))
-	st.Cversion = 2*n.creates - st.NumChildren
+	st.Cversion = 2*int32(n.creates) - st.NumChildren
 	st.DataLength = int32(len(n.data))
 	st.EphemeralOwner = int64(n.owner.Session())
 	return st
@@ -301,7 +301,7 @@ func (w *world) drawCreate(t *rapid.T, on *model, paths []string) messages.TxnBo
 		}
 		return &messages.CreateTxn{
 			Path: path, Data: drawData(t), ACL: rapid.SampledFrom(someACLs).Draw(t, "acl"), Owner: owner,
-			ParentCreates: on.nodes[parent].creates + rapid.SampledFrom([]int32{1, 1, 1, -1}).Draw(t, "creates"),
+			ParentCreates: on.nodes[parent].creates + rapid.SampledFrom([]int64{1, 1, 1, -1}).Draw(t, "creates"),
 		}
 	}
 }

@@ -161,12 +161,9 @@ func (n Node) ACL() []messages.ACL { return expose(n.t, n.t.acls.list(n.t.aclOf(
 // Owner is the stored owner: 0, a session, or the marker of a container or TTL node.
 func (n Node) Owner() messages.Owner { return n.t.ownerOf(n.node()) }
 
-// Creates is how many children were ever created below the node: the number that the next sequential child gets. It stops at 2³¹-1;
-// see Creates64.
-func (n Node) Creates() int32 { return n.dir().creates }
-
-// Creates64 returns the complete count of creates, which can exceed 2³¹-1 with keeper.compatible.
-func (n Node) Creates64() int64 {
+// Creates returns how many children were ever created below the node, which is the number that the next sequential child gets. It exceeds
+// 2³¹-1 only with keeper.compatible.
+func (n Node) Creates() int64 {
 	nd := n.node()
 	return n.t.createsOf(nd, n.t.dirOf(nd))
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // The limits of ZooKeeper's clients, and the levels from which the tree tracks a node as an outlier.
@@ -83,17 +81,16 @@ func (t *Tree) createsOf(nd *node, d *dir) int64 {
 func (t *Tree) setCreates(slot uint32, count int64) {
 	i := t.nodes.at(slot).dir()
 	d := t.dirs.at(i)
-	creates, excess := messages.SplitCreates(count)
+	creates := int32(min(count, math.MaxInt32))
 	if isHigh(creates) {
-		t.outliers.counts[i] = highCount{slot, excess}
+		t.outliers.counts[i] = highCount{slot, count - int64(creates)}
 	} else if isHigh(d.creates) {
 		delete(t.outliers.counts, i)
 	}
 	d.creates = creates
 }
 
-// HasExcessCreates reports whether a node or a tombstone has a count of creates above 2³¹-1. Releases without
-// keeper.compatible cannot load such a tree.
+// HasExcessCreates reports whether a node or a tombstone has a count of creates above 2³¹-1.
 func (t *Tree) HasExcessCreates() bool {
 	for _, c := range t.outliers.counts {
 		if c.excess != 0 {
@@ -101,7 +98,7 @@ func (t *Tree) HasExcessCreates() bool {
 		}
 	}
 	for _, c := range t.tombstones.large {
-		if c.ExcessCreates != 0 {
+		if c.Creates > math.MaxInt32 {
 			return true
 		}
 	}
@@ -148,7 +145,7 @@ func (t *Tree) HighCounts() []Outlier {
 	list := make([]Outlier, 0, len(t.outliers.counts))
 	for _, c := range t.outliers.counts {
 		n := Node{t, c.slot}
-		list = append(list, Outlier{n, n.Creates64()})
+		list = append(list, Outlier{n, n.Creates()})
 	}
 	return largestFirst(list)
 }

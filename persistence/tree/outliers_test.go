@@ -22,7 +22,7 @@ func applyAll(t *testing.T, to *Tree, bodies ...messages.TxnBody) {
 
 func createCounting(path string, parentCreates int64) *messages.CreateTxn {
 	c := &messages.CreateTxn{Path: path}
-	c.ParentCreates, c.ExcessCreates = messages.SplitCreates(parentCreates)
+	c.ParentCreates = parentCreates
 	return c
 }
 
@@ -108,11 +108,11 @@ func TestLongCounts(t *testing.T) {
 	}
 	for count, want := range map[int64]byte{math.MaxInt32: recordVersion, 1 << 31: recordVersion64, 1 << 40: recordVersion64} {
 		tr, version := reloaded(t, build(count))
-		if n, _ := tr.LookupString("/q"); n.Creates64() != count || version != want {
-			t.Errorf("%d was loaded as %d from version %d", count, n.Creates64(), version)
+		if n, _ := tr.LookupString("/q"); n.Creates() != count || version != want {
+			t.Errorf("%d was loaded as %d from version %d", count, n.Creates(), version)
 		}
 		applyAll(t, tr, &messages.DeleteTxn{Path: "/q"})
-		if tr, version = reloaded(t, tr); tr.Deleted("/q").Creates64() != count || version != want {
+		if tr, version = reloaded(t, tr); tr.Deleted("/q").Creates != count || version != want {
 			t.Errorf("the tombstone of %d was loaded as %+v from version %d", count, tr.Deleted("/q"), version)
 		}
 		restored := build(7)
@@ -120,8 +120,8 @@ func TestLongCounts(t *testing.T) {
 		restored.Restore(100, tr.ConfigNode())
 		restored.Supersede(source).Finish(tr, 0)
 		restored, _ = reloaded(t, restored)
-		if n, _ := restored.LookupString("/q"); n.Creates64() < count || n.Creates64() > count+1 {
-			t.Errorf("a restore turned %d into %d", count, n.Creates64())
+		if n, _ := restored.LookupString("/q"); n.Creates() < count || n.Creates() > count+1 {
+			t.Errorf("a restore turned %d into %d", count, n.Creates())
 		}
 	}
 }

@@ -54,7 +54,7 @@ func (t *Tree) createInPart(h *messages.TxnHeader, b *messages.CreateTxn, out *R
 		return
 	}
 	t.dirFor(parent)
-	t.touchParent(h.Zxid, messages.ParentPath(b.Path), parent, b.ParentCreates64())
+	t.touchParent(h.Zxid, messages.ParentPath(b.Path), parent, b.ParentCreates)
 	if b.Owner.IsEphemeral() || t.create(h, b, out, &OpResult{}) == nil {
 		return
 	}

@@ -14,7 +14,7 @@ import (
 // dirTree returns a tree with n nodes of 100 bytes, a thousand per parent, and their paths.
 func dirTree(tb testing.TB, n int) (*Tree, []string) {
 	t, paths := New(), make([]string, n)
-	creates := map[string]int32{}
+	creates := map[string]int64{}
 	create := func(path string) {
 		parent := messages.ParentPath(path)
 		creates[parent]++

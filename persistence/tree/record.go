@@ -55,15 +55,12 @@ type NodeRecord struct {
 	Name, Data          []byte // Data nil is not the same as empty
 	Czxid, Mzxid, Pzxid messages.Zxid
 	Ctime, Mtime        int64
-	Version, Creates    int32
+	Version             int32
+	Creates             int64
 	Owner               messages.Owner
 	ACL                 uint32
 	Aversion            int32
-	ExcessCreates       int64 // the part of the count above 2³¹-1; see messages.SplitCreates
 }
-
-// Creates64 returns the complete count of creates.
-func (r *NodeRecord) Creates64() int64 { return int64(r.Creates) + r.ExcessCreates }
 
 // EndRecord comes last.
 type EndRecord struct {
@@ -184,7 +181,7 @@ func (r *NodeRecord) encode(b []byte) []byte {
 	} else {
 		out = out.Int(r.Mtime)
 	}
-	out = out.Int(int64(r.Version)).Int(r.Creates64()).Uint(uint64(r.Owner))
+	out = out.Int(int64(r.Version)).Int(r.Creates).Uint(uint64(r.Owner))
 	return out.Uint(uint64(r.ACL)).Int(int64(r.Aversion))
 }
 
@@ -208,7 +205,7 @@ func (r *NodeRecord) decode(record []byte) error {
 		r.Mtime = d.Int()
 	}
 	r.Version = d.Int32()
-	r.Creates, r.ExcessCreates = messages.SplitCreates(d.IntFrom(math.MinInt32))
+	r.Creates = d.IntFrom(math.MinInt32)
 	r.Owner, r.ACL, r.Aversion = messages.Owner(d.Uint()), uint32(d.UintUpTo(math.MaxUint32)), d.Int32()
 	return recordError("node", d.End())
 }

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"bytes"
+	"math"
 	"testing"
 
 	"github.com/vmihailenco/msgpack/v5"
@@ -40,7 +41,7 @@ func TestNodeRecordRoundTrip(t *testing.T) {
 			Name: rapid.SliceOf(rapid.Byte()).Draw(t, "name"), Data: rapid.SliceOf(rapid.Byte()).Draw(t, "data"),
 			Czxid: zxid.Draw(t, "czxid"), Mzxid: zxid.Draw(t, "mzxid"), Pzxid: zxid.Draw(t, "pzxid"),
 			Ctime: rapid.Int64().Draw(t, "ctime"), Mtime: rapid.Int64().Draw(t, "mtime"),
-			Version: rapid.Int32().Draw(t, "version"), Creates: rapid.Int32().Draw(t, "creates"),
+			Version: rapid.Int32().Draw(t, "version"), Creates: rapid.Int64Min(math.MinInt32).Draw(t, "creates"),
 			Owner: messages.Owner(rapid.Uint64().Draw(t, "owner")), ACL: rapid.Uint32().Draw(t, "acl"),
 			Aversion: rapid.Int32().Draw(t, "aversion"),
 		}

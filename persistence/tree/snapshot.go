@@ -214,11 +214,10 @@ func (s *Snapshot) beforeCreate(slot uint32) { s.pass(slot) }
 func (t *Tree) record(slot uint32) NodeRecord {
 	nd := t.nodes.at(slot)
 	e := t.arena.get(nd.ref)
-	creates, excess := messages.SplitCreates(t.createsOf(nd, t.dirOf(nd)))
 	return NodeRecord{
 		Slot: slot, Parent: e.parent, Name: e.name, Data: e.data,
 		Czxid: nd.czxid, Mzxid: nd.mzxid, Pzxid: t.pzxidOf(nd), Ctime: t.ctime(nd), Mtime: t.mtime(nd),
-		Version: nd.version, Creates: creates, ExcessCreates: excess,
+		Version: nd.version, Creates: t.createsOf(nd, t.dirOf(nd)),
 		Owner: t.ownerOf(nd), ACL: t.aclOf(nd), Aversion: t.aversionOf(nd),
 	}
 }

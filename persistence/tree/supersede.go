@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"math"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -130,10 +131,10 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 		seen = seen.Max(n.Counters().Plus(was.Reserve(s.source, survived)))
 	}
 	next := seen.Plus(room).Above(n.NumChildren()).Max(n.Counters())
-	if n.Creates() < 0 && next.ExcessCreates == 0 {
+	if n.Creates() < 0 && next.Creates <= math.MaxInt32 {
 		next.Creates = n.Creates()
 	}
-	if old != none && next.ExcessCreates == 0 {
+	if old != none && next.Creates <= math.MaxInt32 {
 		next.Creates = aboveWrapped(next.Creates, Node{was, old}.Creates(), int64(room)+int64(n.NumChildren())/2+1)
 	}
 	if old != none && next.Aversion == 0 && !slices.Equal(n.ACL(), Node{was, old}.ACL()) {
@@ -158,7 +159,7 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 	}
 	if next.Creates != 0 || nd.dir() != none {
 		t.dirFor(slot).pzxid = t.zxid
-		t.setCreates(slot, next.Creates64())
+		t.setCreates(slot, next.Creates)
 	}
 	t.digest += t.statDigest(hash, nd)
 }

@@ -40,7 +40,7 @@ func (s *tombstones) add(hash uint64, c Counters) {
 		return
 	}
 	entries := &s.exact
-	if max(uint32(c.Version), uint32(c.Aversion), uint32(c.Creates)) >= largeCounter {
+	if max(uint64(c.Version), uint64(c.Aversion), uint64(c.Creates)) >= largeCounter {
 		entries = &s.large
 	}
 	if *entries == nil {

@@ -32,7 +32,7 @@ func (d *testTree) do(session messages.SessionID, body messages.TxnBody) {
 
 func (d *testTree) createTxn(path, data string) *messages.CreateTxn {
 	n, _ := d.LookupString(messages.ParentPath(path))
-	creates := int32(1)
+	creates := int64(1)
 	if n.t != nil {
 		creates += n.Creates()
 	}

@@ -54,7 +54,7 @@ func (m *logModel) open() {
 	seen, readErr := m.read()
 	l, notices, err := Open(m.options())
 	if err != nil {
-		m.t.Fatalf("life %d: open: %v\n%s", m.life, err, m.disk.Tree())
+		m.t.Fatalf("life %d: open: %v\n%s", m.life, err, disktest.Files(m.disk))
 	}
 	if readErr != nil {
 		m.t.Fatalf("life %d: read: %v", m.life, readErr)

@@ -160,7 +160,7 @@ func TestEmptySegmentAfterCrash(t *testing.T) {
 		disktest.Must(t, l.Close())
 		zxids, notices, err := readLog(m, logDir, 0)
 		if err != nil || len(notices) > 0 || len(zxids) != 4 || zxids[3] != next {
-			t.Errorf("%v %v %v\n%s", zxids, notices, err, m.Tree())
+			t.Errorf("%v %v %v\n%s", zxids, notices, err, disktest.Files(m))
 		}
 	}
 }

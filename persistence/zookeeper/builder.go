@@ -183,7 +183,9 @@ func (b *Builder) node(s *source, length int) (next int32, err error) {
 	key := d.Long()
 	r.Czxid, r.Mzxid = messages.Zxid(d.Long()), messages.Zxid(d.Long())
 	r.Ctime, r.Mtime = d.Long(), d.Long()
-	r.Version, r.Creates, r.Aversion = d.Int(), d.Int(), d.Int()
+	r.Version = d.Int()
+	r.Creates = int64(d.Int())
+	r.Aversion = d.Int()
 	r.Owner, r.Pzxid = b.owner(uint64(d.Long())), messages.Zxid(d.Long())
 	next = d.Int()
 	var ok bool

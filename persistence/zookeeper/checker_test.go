@@ -34,7 +34,7 @@ func (l *leader) apply(body messages.TxnBody) {
 	l.checker.After()
 }
 
-func creation(path string, owner messages.Owner, creates int32) *messages.CreateTxn {
+func creation(path string, owner messages.Owner, creates int64) *messages.CreateTxn {
 	return &messages.CreateTxn{Path: path, ACL: messages.WorldACL(messages.PermAll), Owner: owner, ParentCreates: creates}
 }
 
@@ -110,7 +110,7 @@ func TestContainersInMulti(t *testing.T) {
 	for _, count := range []int32{2, maxSuspects + 1} {
 		l, multi := newLeader(t), &messages.MultiTxn{}
 		for i := range count {
-			body := creation("/"+string('a'+i), messages.ContainerOwner, i+1)
+			body := creation("/"+string('a'+i), messages.ContainerOwner, int64(i+1))
 			multi.Ops = append(multi.Ops, messages.MultiOp{Op: messages.OpCreateContainer, Body: body})
 		}
 		l.apply(multi)

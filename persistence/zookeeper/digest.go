@@ -47,7 +47,7 @@ func (c *checksum) stat(sum uint32, n tree.Node) uint64 {
 }
 
 // fields extends the checksum of path and data with a stat in the form that ZooKeeper stores.
-func (c *checksum) fields(sum uint32, st *messages.Stat, creates int32, owner messages.Owner) uint64 {
+func (c *checksum) fields(sum uint32, st *messages.Stat, creates int64, owner messages.Owner) uint64 {
 	b := c.buf[:0]
 	b = binary.BigEndian.AppendUint64(b, uint64(st.Czxid))
 	b = binary.BigEndian.AppendUint64(b, uint64(st.Mzxid))
@@ -55,7 +55,7 @@ func (c *checksum) fields(sum uint32, st *messages.Stat, creates int32, owner me
 	b = binary.BigEndian.AppendUint64(b, uint64(st.Ctime))
 	b = binary.BigEndian.AppendUint64(b, uint64(st.Mtime))
 	b = binary.BigEndian.AppendUint32(b, uint32(st.Version))
-	b = binary.BigEndian.AppendUint32(b, uint32(creates))
+	b = binary.BigEndian.AppendUint32(b, uint32(storedCreates(creates)))
 	b = binary.BigEndian.AppendUint32(b, uint32(st.Aversion))
 	b = binary.BigEndian.AppendUint64(b, uint64(owner))
 	c.buf = b

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
 func TestSignsOfMissingTransactions(t *testing.T) {
@@ -56,7 +57,7 @@ func TestExportIsCompleteWithoutALog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, err := Read(fsys, ReadOptions{DataDir: "out"}); err != nil || len(s.Missing) > 0 {
-		t.Errorf("%+v, %v\n%s", s, err, fsys.Tree())
+		t.Errorf("%+v, %v\n%s", s, err, disktest.Files(fsys))
 	}
 }
 

@@ -150,7 +150,7 @@ func (m *model) step() {
 	}
 }
 
-func (m *model) create(p string, data []byte, acl []messages.ACL, creates int32, sessions []messages.SessionInfo) {
+func (m *model) create(p string, data []byte, acl []messages.ACL, creates int64, sessions []messages.SessionInfo) {
 	c := &messages.CreateTxn{Path: p, Data: data, ACL: acl, ParentCreates: creates}
 	op, id := messages.OpCreate, messages.SessionID(1)
 	switch kind := m.rng.IntN(8); {
@@ -166,8 +166,8 @@ func (m *model) create(p string, data []byte, acl []messages.ACL, creates int32,
 }
 
 // multi creates two children of a node and deletes one of them again.
-func (m *model) multi(p string, creates int32, acl []messages.ACL) {
-	child := func(name string, creates int32) messages.MultiOp {
+func (m *model) multi(p string, creates int64, acl []messages.ACL) {
+	child := func(name string, creates int64) messages.MultiOp {
 		return messages.MultiOp{Op: messages.OpCreate, Body: &messages.CreateTxn{Path: p + name, ACL: acl, ParentCreates: creates}}
 	}
 	x, y := fmt.Sprintf("/x%d", creates), fmt.Sprintf("/y%d", creates)

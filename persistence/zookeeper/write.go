@@ -158,6 +158,9 @@ func recordOf(n tree.Node) nodeRecord {
 	st := n.Stat()
 	return nodeRecord{
 		data: n.Data(), acl: aclKey(n.ACLID(), n.ACL()), czxid: st.Czxid, mzxid: st.Mzxid, pzxid: st.Pzxid, ctime: st.Ctime, mtime: st.Mtime,
-		version: st.Version, creates: n.Creates(), aversion: st.Aversion, owner: n.Owner(),
+		version: st.Version, creates: storedCreates(n.Creates()), aversion: st.Aversion, owner: n.Owner(),
 	}
 }
+
+// storedCreates returns a count of creates as ZooKeeper stores it, which stops at 2³¹-1.
+func storedCreates(count int64) int32 { return int32(min(count, math.MaxInt32)) }

@@ -26,7 +26,7 @@ func sampleTree(t testing.TB) *tree.Tree {
 			t.Fatal(err)
 		}
 	}
-	create := func(path string, data []byte, owner messages.Owner, creates int32) {
+	create := func(path string, data []byte, owner messages.Owner, creates int64) {
 		t.Helper()
 		do(&messages.CreateTxn{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), Owner: owner, ParentCreates: creates})
 	}
@@ -102,7 +102,7 @@ func TestOwnersThatTheReleaseDoesNotKnow(t *testing.T) {
 func TestReportListsEncodedSubtrees(t *testing.T) {
 	tr, acl := tree.New(), []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}
 	for i, node := range [][2]string{{"", ""}, {"/hex", "/a\n/b c\n"}, {"/retired", ""}} {
-		create := &messages.CreateTxn{Path: messages.CodecsPath + node[0], Data: []byte(node[1]), ACL: acl, ParentCreates: int32(i + 1)}
+		create := &messages.CreateTxn{Path: messages.CodecsPath + node[0], Data: []byte(node[1]), ACL: acl, ParentCreates: int64(i + 1)}
 		if err := tr.Apply(&messages.TxnHeader{Zxid: messages.Zxid(i + 1)}, create, &tree.Result{}); err != nil {
 			t.Fatal(err)
 		}

@@ -78,7 +78,7 @@ func (c *sniffConn) Read(b []byte) (int, error) {
 	}
 	var chosen net.Conn = &prefixedConn{c.Conn, io.MultiReader(bytes.NewReader(first), c.Conn)}
 	if first[0] == engine.RecordHandshake && c.l.source != nil {
-		secure := tls.Server(chosen, c.l.source.ZooKeeperServer())
+		secure := tls.Server(chosen, c.l.source.Server())
 		if err := secure.Handshake(); err != nil {
 			c.l.failed(c.RemoteAddr(), err)
 			return 0, io.EOF // the HTTP server closes the connection silently on EOF
@@ -145,7 +145,7 @@ func (t *portTLS) secured(next http.Handler) http.Handler {
 			if chosen := c.chosen.Load(); chosen != nil {
 				if secure, ok := (*chosen).(*tls.Conn); ok {
 					state := secure.ConnectionState()
-					if len(state.PeerCertificates) > 0 { // the handshake has verified them; see tlsconfig.Source.ZooKeeperServer
+					if len(state.PeerCertificates) > 0 { // the handshake has verified them; see tlsconfig.Source.Server
 						state.VerifiedChains = [][]*x509.Certificate{state.PeerCertificates[:1]}
 					}
 					r.TLS = &state

@@ -142,7 +142,7 @@ func (c *Client) maxSequenceDigits(ctx context.Context, parent string) (int, err
 	digits := sequenceDigits
 	errFound := errors.New("stop after the first node")
 	err := c.Walk(ctx, parent, WalkOptions{}, func(w *Walked) error {
-		digits = max(digits, len(strconv.FormatInt(int64(w.Creates)+w.ExcessCreates, 10)))
+		digits = max(digits, len(strconv.FormatInt(w.Creates, 10)))
 		return errFound
 	})
 	if errors.Is(err, errFound) {

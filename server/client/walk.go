@@ -32,11 +32,9 @@ type Walked struct {
 	Stat  Stat
 	Owner messages.Owner // container or TTL marker, or an ephemeral node's session; 0 if the server does not report it
 	// Creates is the number of children ever created, which is also the next sequence number. It is -1 if the server does not report it.
-	Creates int32
+	Creates int64
 	Data    []byte // set with WalkOptions.Data
 	ACL     []ACL  // set with WalkOptions.ACL
-	// ExcessCreates is the number of children created in addition to Creates, which stops at 2³¹-1. It needs keeper.compatible.
-	ExcessCreates int64
 }
 
 // Walk calls f for a node and all of its descendants that the user may read, depth first with parents before children. It stops at the
@@ -63,7 +61,7 @@ func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*W
 				}
 				continue
 			}
-			found := &Walked{Path: path, Stat: n.Stat, Owner: n.Owner, Creates: n.Creates, ExcessCreates: n.ExcessCreates, Data: n.Data, ACL: n.ACL}
+			found := &Walked{Path: path, Stat: n.Stat, Owner: n.Owner, Creates: n.Creates, Data: n.Data, ACL: n.ACL}
 			if err := f(found); err != nil {
 				return err
 			}

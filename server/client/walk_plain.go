@@ -145,7 +145,8 @@ func (w *plainWalk) addLookup(ctx context.Context, n *unvisited, found *Walked) 
 		return err
 	}
 	if len(r.Nodes) > 0 && !r.Nodes[0].Denied {
-		found.Owner, found.Creates, found.ExcessCreates = r.Nodes[0].Owner, r.Nodes[0].Creates, r.Nodes[0].ExcessCreates
+		found.Owner = r.Nodes[0].Owner
+		found.Creates = r.Nodes[0].Creates
 	}
 	return nil
 }

@@ -30,3 +30,32 @@ type PasswordChecker interface {
 	// CheckPassword reports whether the user exists, and whether the password is that user's. Its duration reveals neither.
 	CheckPassword(user, password string) (known, correct bool)
 }
+
+// MaxSteps limits the length of an exchange between servers.
+const MaxSteps = 10
+
+// Authenticate runs a client's exchange with a host. roundTrip sends a token, and returns the server's next token and whether the server
+// considers the exchange complete.
+func Authenticate(m Mechanism, host string, roundTrip func(token []byte) (next []byte, accepted bool, err error)) error {
+	exchange, err := m.Start(host)
+	if err != nil {
+		return err
+	}
+	var token []byte
+	accepted := false
+	for range MaxSteps {
+		reply, done, err := exchange.Step(token)
+		switch {
+		case err != nil:
+			return err
+		case done != accepted:
+			return errors.New("the two sides disagree on when the exchange is complete")
+		case done:
+			return nil
+		}
+		if token, accepted, err = roundTrip(reply); err != nil {
+			return err
+		}
+	}
+	return errors.New("too many steps in the SASL exchange")
+}

@@ -57,9 +57,8 @@ func TestStoreOfEachDirection(t *testing.T) {
 						server, client *tls.Config
 						want           bool
 					}{
-						"incoming":            {own.Server(), peer.Client("zk1"), uses == incomingCA && trusts == common},
-						"incoming, own rules": {own.ZooKeeperServer(), peer.Client("zk1"), uses == incomingCA && trusts == common},
-						"outgoing":            {peer.Server(), own.Client("zk1"), uses == common && trusts == clientCA},
+						"incoming": {own.Server(), peer.Client("zk1"), uses == incomingCA && trusts == common},
+						"outgoing": {peer.Server(), own.Client("zk1"), uses == common && trusts == clientCA},
 					} {
 						accepts, dials, _ := connect(t, c.server, c.client)
 						if (accepts == nil && dials == nil) != c.want {
@@ -104,7 +103,7 @@ func TestEachStoreIsWatched(t *testing.T) {
 			if stale := uses.Stale(); len(stale) != 1 || stale[0].File != file {
 				t.Errorf("with a damaged file: %v", stale)
 			}
-			if accepts, dials, _ := connect(t, source.ZooKeeperServer(), source.Client("zk1")); accepts != nil || dials != nil {
+			if accepts, dials, _ := connect(t, source.Server(), source.Client("zk1")); accepts != nil || dials != nil {
 				t.Errorf("the previous contents are not in use: %v, %v", accepts, dials)
 			}
 			_, err := tlsconfig.New(o)
@@ -178,13 +177,13 @@ func TestRevocationInEachTruststore(t *testing.T) {
 		peer := newSource(t, splitMember(servers, clients))
 		ca := servers
 		trust := o.Trust
-		server := peer.ZooKeeperServer()
+		server := peer.Server()
 		client := source.Client("zk1")
 		cert := &server.Certificates[0]
 		if incoming {
 			ca = clients
 			trust = o.ServerTrust
-			server = source.ZooKeeperServer()
+			server = source.Server()
 			client = peer.Client("zk1")
 			cert, _ = client.GetClientCertificate(&tls.CertificateRequestInfo{
 				Version: tls.VersionTLS13, SignatureSchemes: []tls.SignatureScheme{tls.ECDSAWithP256AndSHA256},

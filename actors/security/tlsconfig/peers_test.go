@@ -24,22 +24,19 @@ func TestClientCertificateRules(t *testing.T) {
 	for _, auth := range []tls.ClientAuthType{tls.RequireAndVerifyClientCert, tls.VerifyClientCertIfGiven} {
 		server := newSource(t, tlsconfig.Options{Key: key, Trust: trust, ClientAuth: auth})
 		for name, c := range map[string]struct {
-			store           string
-			zooKeeper, both string // the errors of ZooKeeperServer and Server
+			store, want string
 		}{
-			"usual":       {ca.Store(certtest.Named("amy")), "", ""},
-			"cannot sign": {ca.Store(&x509.Certificate{KeyUsage: x509.KeyUsageKeyAgreement}), "digitalSignature", "digitalSignature"},
-			"SHA-1":       {ca.Store(&x509.Certificate{SignatureAlgorithm: x509.ECDSAWithSHA1}), "", "insecure algorithm"},
-			"other CA":    {certtest.New(t, "authority").Store(certtest.Named("amy")), "unknown authority", "unknown authority"},
+			"usual":       {ca.Store(certtest.Named("amy")), ""},
+			"cannot sign": {ca.Store(&x509.Certificate{KeyUsage: x509.KeyUsageKeyAgreement}), "digitalSignature"},
+			"SHA-1":       {ca.Store(&x509.Certificate{SignatureAlgorithm: x509.ECDSAWithSHA1}), ""},
+			"other CA":    {certtest.New(t, "authority").Store(certtest.Named("amy")), "unknown authority"},
 		} {
 			client := newSource(t, tlsconfig.Options{Key: tlsconfig.Store{Path: c.store}, Trust: trust}).Client("127.0.0.1")
-			for config, want := range map[*tls.Config]string{server.ZooKeeperServer(): c.zooKeeper, server.Server(): c.both} {
-				if err, _, _ := connect(t, config, client); !fits(err, want) {
-					t.Errorf("%s, %s: %v; want %q", auth, name, err, want)
-				}
+			if err, _, _ := connect(t, server.Server(), client); !fits(err, c.want) {
+				t.Errorf("%s, %s: %v; want %q", auth, name, err, c.want)
 			}
 		}
-		err, _, _ := connect(t, server.ZooKeeperServer(), newSource(t, tlsconfig.Options{Trust: trust}).Client("127.0.0.1"))
+		err, _, _ := connect(t, server.Server(), newSource(t, tlsconfig.Options{Trust: trust}).Client("127.0.0.1"))
 		if (err != nil) != (auth == tls.RequireAndVerifyClientCert) {
 			t.Errorf("%s, no certificate: %v", auth, err)
 		}
@@ -114,7 +111,7 @@ func TestKeyForEachRole(t *testing.T) {
 	member := newSource(t, tlsconfig.Options{
 		Key: tlsconfig.Store{Path: ca.Write("both.pem", both)}, Trust: ca.trust(), ClientAuth: tls.RequireAndVerifyClientCert,
 	})
-	if accepts, dials, _ := connect(t, member.ZooKeeperServer(), member.Client("zk1")); accepts != nil || dials != nil {
+	if accepts, dials, _ := connect(t, member.Server(), member.Client("zk1")); accepts != nil || dials != nil {
 		t.Error(accepts, dials)
 	}
 }
@@ -143,7 +140,7 @@ func TestResumptionDoesNotBypassRevocation(t *testing.T) {
 		server := newSource(t, tlsconfig.Options{
 			Key: ca.store("server", "zk1"), Trust: ca.trust(), ClientAuth: tls.RequireAndVerifyClientCert,
 			CRLFile: ca.Write("list.crl", string(ca.Revoke(&x509.RevocationList{}))),
-		}).ZooKeeperServer()
+		}).Server()
 		server.SessionTicketsDisabled = false
 		client := &tls.Config{
 			RootCAs: ca.Pool(), ServerName: "zk1", MaxVersion: version, ClientSessionCache: tls.NewLRUClientSessionCache(1),
@@ -165,7 +162,7 @@ func TestReloadEndsResumableSessions(t *testing.T) {
 	ca, other := newIssuer(t, "authority"), newIssuer(t, "other")
 	key, trust := ca.store("server", "zk1"), tlsconfig.Store{Path: ca.Write("trusted.pem", readFile(t, ca.Trust()))}
 	source := newSource(t, tlsconfig.Options{Key: key, Trust: trust, Reload: true})
-	server := source.ZooKeeperServer()
+	server := source.Server()
 	server.SessionTicketsDisabled = false
 	client := &tls.Config{RootCAs: ca.Pool(), ServerName: "zk1", ClientSessionCache: tls.NewLRUClientSessionCache(1)}
 	expect := func(when string, server *tls.Config, resumed ...bool) {
@@ -176,7 +173,7 @@ func TestReloadEndsResumableSessions(t *testing.T) {
 			}
 		}
 	}
-	expect("by default", source.ZooKeeperServer(), false, false)
+	expect("by default", source.Server(), false, false)
 	expect("at first", server, false, true)
 	renewed(t, key, ca.store("renewed", "zk1"))
 	expect("with a new key", server, false, true)

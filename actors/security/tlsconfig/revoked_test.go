@@ -15,7 +15,7 @@ import (
 // admits returns the server's error for a client certificate.
 func admits(t *testing.T, server *tlsconfig.Source, key tls.Certificate) error {
 	t.Helper()
-	accepts, _, _ := connect(t, server.ZooKeeperServer(), &tls.Config{
+	accepts, _, _ := connect(t, server.Server(), &tls.Config{
 		InsecureSkipVerify:   true,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &key, nil },
 	})
@@ -148,7 +148,7 @@ func TestNewerCRLDoesNotLiftARevocationInTheTruststore(t *testing.T) {
 	server := newSource(t, tlsconfig.Options{
 		Key: ca.store("server"), Trust: tlsconfig.Store{Path: ca.Write("trust", root)}, CRLFile: ca.Write("crl", newer),
 		ClientAuth: tls.RequireAndVerifyClientCert, Reload: true,
-	}).ZooKeeperServer()
+	}).Server()
 	server.SessionTicketsDisabled = false
 	client := &tls.Config{
 		InsecureSkipVerify: true, ServerName: "server", Certificates: []tls.Certificate{amy},

@@ -148,19 +148,13 @@ func preferred(keys []tls.Certificate, role certpath.Role) []tls.Certificate {
 }
 
 // Server returns a configuration for accepting connections. Fields that the caller sets before first use, such as NextProtos, are
-// honored, and a VerifyConnection callback runs after this package's checks. A client's certificate must satisfy both ZooKeeper's rules and
-// those of crypto/tls.
+// honored, and a VerifyConnection callback runs after this package's checks. A client's certificate must satisfy ZooKeeper's rules,
+// which accept some chains that crypto/tls rejects, such as those with SHA-1 signatures. After the handshake,
+// ConnectionState.VerifiedChains is therefore empty, although PeerCertificates has been verified as ClientAuth specifies.
 //
 // Session resumption is disabled unless the caller clears SessionTicketsDisabled. The certificate of a resumed session passes the same
 // checks as that of a new one, including revocation, and a reload of the keystore or truststore invalidates all tickets.
-func (s *Source) Server() *tls.Config { return s.server(false) }
-
-// ZooKeeperServer is like Server, but crypto/tls does not verify client certificates a second time. It therefore accepts the chains that
-// ZooKeeper accepts and crypto/tls rejects, such as those with SHA-1 signatures. After the handshake, ConnectionState.VerifiedChains is
-// empty, although PeerCertificates has been verified as ClientAuth specifies.
-func (s *Source) ZooKeeperServer() *tls.Config { return s.server(true) }
-
-func (s *Source) server(ownRulesOnly bool) *tls.Config {
+func (s *Source) Server() *tls.Config {
 	base := s.config()
 	base.Certificates = s.keys()
 	base.ClientAuth = s.o.ClientAuth
@@ -177,10 +171,10 @@ func (s *Source) server(ownRulesOnly bool) *tls.Config {
 			c.WrapSession, c.UnwrapSession = keys.EncryptTicket, keys.DecryptTicket
 		}
 		ctx, remote, then, verify := hello.Context(), hello.Conn.RemoteAddr(), c.VerifyConnection, c.ClientAuth >= tls.VerifyClientCertIfGiven
-		switch {
-		case ownRulesOnly && c.ClientAuth == tls.VerifyClientCertIfGiven:
+		switch c.ClientAuth {
+		case tls.VerifyClientCertIfGiven:
 			c.ClientAuth = tls.RequestClientCert
-		case ownRulesOnly && c.ClientAuth == tls.RequireAndVerifyClientCert:
+		case tls.RequireAndVerifyClientCert:
 			c.ClientAuth = tls.RequireAnyClientCert
 		}
 		c.VerifyConnection = func(state tls.ConnectionState) (err error) {
@@ -211,16 +205,11 @@ func (s *Source) verify(state tls.ConnectionState, role certpath.Role) ([][]*x50
 }
 
 // Client returns a configuration for connecting to host, which is a name or an IP address.
-func (s *Source) Client(host string) *tls.Config { return s.ClientContext(context.Background(), host) }
+func (s *Source) Client(host string) *tls.Config { return s.ClientAt(context.Background(), host, nil) }
 
-// ClientContext is like Client, but revocation lookups stop when ctx is done.
-func (s *Source) ClientContext(ctx context.Context, host string) *tls.Config {
-	return s.ClientAt(ctx, host, nil)
-}
-
-// ClientAt is like ClientContext for a connection that has been established to the address remote. As in ZooKeeper, the server's
-// certificate may name that address instead of host. If host is an address and ReverseLookup is set, it may also name the address's
-// reverse DNS name.
+// ClientAt is like Client for a connection that has been established to the address remote, and revocation lookups stop when ctx is done.
+// As in ZooKeeper, the server's certificate may name that address instead of host. If host is an address and ReverseLookup is set, it may
+// also name the address's reverse DNS name.
 func (s *Source) ClientAt(ctx context.Context, host string, remote net.Addr) *tls.Config {
 	c := s.config()
 	c.ServerName = host

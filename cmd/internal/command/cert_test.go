@@ -39,7 +39,7 @@ func accepted(t *testing.T, trustStore, keyStore string) bool {
 	go func() {
 		_ = tls.Client(client, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}}).Handshake()
 	}()
-	return tls.Server(server, source.ZooKeeperServer()).Handshake() == nil
+	return tls.Server(server, source.Server()).Handshake() == nil
 }
 
 // runCert runs command lines in dir, and returns its files afterwards.

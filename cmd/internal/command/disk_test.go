@@ -41,7 +41,7 @@ func diskTxns() []any {
 		{Perms: messages.PermRead, ID: messages.Identity{Scheme: "ip", ID: "10.0.0.0/8"}},
 	}
 	type txn = diskTxn
-	create := func(path, data string, owner messages.Owner, creates int32) *messages.CreateTxn {
+	create := func(path, data string, owner messages.Owner, creates int64) *messages.CreateTxn {
 		return &messages.CreateTxn{Path: path, Data: []byte(data), ACL: open, Owner: owner, ParentCreates: creates}
 	}
 	password := func(b byte) []byte { return bytes.Repeat([]byte{b}, messages.PasswordLength) }

@@ -65,7 +65,7 @@ func TestSignaturesWithSHA1AreRejected(t *testing.T) {
 		near, far := net.Pipe()
 		defer near.Close()
 		go func() { _, _ = tls.Client(far, config).Read(make([]byte, 1)) }()
-		return tls.Server(near, source.ZooKeeperServer()).HandshakeContext(t.Context())
+		return tls.Server(near, source.Server()).HandshakeContext(t.Context())
 	}
 	must(t, handshake(x509.ECDSAWithSHA256))
 	wantForbidden(t, "a client's certificate", handshake(x509.ECDSAWithSHA1))

@@ -54,7 +54,7 @@ func (m *member) create(epoch, counter uint32, at int, path string, data []byte)
 // append logs the creation of a node in the current segment.
 func (m *member) append(epoch, counter uint32, at int, path string, data []byte) {
 	h := messages.TxnHeader{Zxid: messages.MakeZxid(epoch, counter), Time: second(at).UnixMilli(), Op: messages.OpCreate}
-	body := &messages.CreateTxn{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(at)}
+	body := &messages.CreateTxn{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), ParentCreates: int64(at)}
 	encoded, err := messages.EncodeTxn(&h, body)
 	disktest.Must(m.t, err)
 	disktest.Must(m.t, m.state.ApplyHistory([]messages.Proposal{{Header: h, Body: body, Encoded: encoded}}))

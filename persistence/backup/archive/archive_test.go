@@ -70,7 +70,7 @@ func (p *past) write(epoch uint32) {
 	}
 	h := messages.TxnHeader{Zxid: zxid, Time: p.now, Op: messages.OpCreate}
 	body := &messages.CreateTxn{Path: fmt.Sprintf("/n%x", uint64(zxid)), Data: make([]byte, p.random.IntN(500)),
-		ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(len(p.moments))}
+		ACL: messages.WorldACL(messages.PermAll), ParentCreates: int64(len(p.moments))}
 	encoded, err := messages.EncodeTxn(&h, body)
 	disktest.Must(p.t, err)
 	for _, r := range p.states {

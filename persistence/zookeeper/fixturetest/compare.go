@@ -94,7 +94,7 @@ func Tree(t *tree.Tree) Expected {
 	t.Walk(func(_ []byte, n tree.Node) bool {
 		st := n.Stat()
 		st.DataLength = 0
-		e.Nodes[n.Path()] = Node{Data: digits(n.Data()), Stat: st, ACL: n.ACL(), Creates: n.Creates(), StoredOwner: n.Owner()}
+		e.Nodes[n.Path()] = Node{Data: digits(n.Data()), Stat: st, ACL: n.ACL(), Creates: int32(n.Creates()), StoredOwner: n.Owner()}
 		return true
 	})
 	return e

@@ -57,7 +57,7 @@ func appendBody(b []byte, op messages.OpCode, body messages.TxnBody) []byte {
 		if op == messages.OpCreate || op == messages.OpCreate2 {
 			b = jute.AppendBool(b, x.Owner.IsEphemeral())
 		}
-		b = jute.AppendInt(b, x.ParentCreates)
+		b = jute.AppendInt(b, int32(x.ParentCreates))
 		if op == messages.OpCreateTTL {
 			b = jute.AppendLong(b, x.Owner.TTL())
 		}

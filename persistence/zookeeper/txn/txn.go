@@ -88,7 +88,7 @@ func (t *Txn) change(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, err
 }
 
 // NoCount is the value of ParentCreates when a server before 3.4 omitted it. It means that the parent's count is incremented by one.
-const NoCount int32 = -1
+const NoCount = -1
 
 func (t *Txn) create(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, error) {
 	c := &messages.CreateTxn{Path: d.String(), Data: d.Buffer(), ACL: jute.DecodeACL(d), ParentCreates: NoCount}
@@ -102,7 +102,7 @@ func (t *Txn) create(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, err
 		}
 	}
 	if len(d.Rest()) > 0 {
-		c.ParentCreates = d.Int()
+		c.ParentCreates = int64(d.Int())
 	}
 	if op == messages.OpCreateTTL {
 		ttl := d.Long()

@@ -34,7 +34,7 @@ func candidates(shared *tree.Shared) (list []*candidate, all bool) {
 		if !ok {
 			return true
 		}
-		sequence, ok := sequenceOf(name, node.Creates64())
+		sequence, ok := sequenceOf(name, node.Creates())
 		if !ok {
 			return true
 		}

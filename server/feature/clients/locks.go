@@ -151,7 +151,7 @@ func (s *Service) lineOf(at string, visible *access.Filter) (*Line, error) {
 		}
 		acquiring = acquirer(t, at)
 		if parent, ok := t.LookupString(path.Dir(at)); ok && node.Stat().EphemeralOwner != 0 {
-			_, queued := sequenceOf(path.Base(at), parent.Creates64())
+			_, queued := sequenceOf(path.Base(at), parent.Creates())
 			l.Owners[0].Holds = !queued // only the parent's Line has the holders of a queue
 		}
 	})
@@ -186,7 +186,7 @@ func placesOf(node tree.Node, at string, persistent bool) (places, owners []Plac
 			return true
 		}
 		name := string(child.Name())
-		if sequence, ok := sequenceOf(name, node.Creates64()); ok || (stat.EphemeralOwner == 0 && copiedEntry.MatchString(name)) {
+		if sequence, ok := sequenceOf(name, node.Creates()); ok || (stat.EphemeralOwner == 0 && copiedEntry.MatchString(name)) {
 			places = append(places, Place{Name: name, Sequence: sequence, Session: ID(stat.EphemeralOwner), CreatedMs: stat.Ctime})
 		} else if stat.EphemeralOwner != 0 {
 			owners = append(owners, Place{Name: messages.JoinPath(at, name), Session: ID(stat.EphemeralOwner), CreatedMs: stat.Ctime, Holds: true})

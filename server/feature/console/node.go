@@ -21,14 +21,12 @@ type Node struct {
 	ACL  []Grant `json:"acl"`
 	Kind string  `json:"kind"`          // persistent, ephemeral, container or ttl
 	TTL  int64   `json:"ttl,omitempty"` // the node expires after this many milliseconds without changes or children
-	Made int32   `json:"made"`          // children ever created, which is the next sequence number; -1 if unknown
+	Made int64   `json:"made,string"`   // children ever created, which is the next sequence number; -1 if unknown
 	Most int64   `json:"most"`          // maximum size of the value in bytes
 	Self string  `json:"self"`          // the console's own session
 	// Later is the number of transactions since the value was written. It bounds the search of the log for the value's author. It is -1 if
 	// the value was written in an earlier epoch.
 	Later int64 `json:"later"`
-	// MadeExcess is the number of children created in addition to Made, which stops at 2³¹-1.
-	MadeExcess int64 `json:"made_excess,omitempty,string"`
 	// Warnings describe the limits of clients that the node approaches or exceeds.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -122,7 +120,7 @@ var errEnough = errors.New("stop after the first node")
 // addOwner adds the node's kind, TTL and sequence counter, which a Stat does not contain.
 func (n *Node) addOwner(ctx context.Context, c *client.Client) error {
 	err := c.Walk(ctx, n.Path, client.WalkOptions{}, func(w *client.Walked) error {
-		n.Made, n.MadeExcess = w.Creates, w.ExcessCreates
+		n.Made = w.Creates
 		switch {
 		case w.Owner.IsContainer():
 			n.Kind = "container"

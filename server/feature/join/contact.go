@@ -73,7 +73,7 @@ func (t *watchedTransport) read() {
 		var msg any
 		var rest []byte
 		if err == nil {
-			msg, rest, err = pack.DecodePointer(t.in)
+			msg, rest, err = pack.Decode(t.in)
 		}
 		hello, _ := msg.(*messages.Hello)
 		n, _ := msg.(*messages.Notification)

@@ -14,7 +14,7 @@ func treeOf(t *testing.T, paths ...string) *tree.Tree {
 	t.Helper()
 	tr, out := tree.New(), tree.Result{}
 	for i, path := range paths {
-		b := &messages.CreateTxn{Path: path, Data: []byte(path), ParentCreates: int32(i)}
+		b := &messages.CreateTxn{Path: path, Data: []byte(path), ParentCreates: int64(i)}
 		if path[0] == '~' {
 			b.Path, b.Owner = path[1:], messages.SessionOwner(7)
 		}

@@ -180,11 +180,11 @@ func (t *Target) reserve(source messages.Zxid, now *live, then *node) (reserve i
 func request(then *node, now *live, path string, mode jute.PutMode, reserve int32) *jute.PutRequest {
 	seen := then.Counters.Plus(reserve).Max(now.deletedCounters).Max(now.Counters)
 	next := seen.Above(now.children)
-	if mode == jute.PutChange && seen.Creates64() == now.Creates64() && now.Czxid == then.Czxid {
-		next = next.WithCreates(seen.Creates64()) // the counter has never been reset
+	if mode == jute.PutChange && seen.Creates == now.Creates && now.Czxid == then.Czxid {
+		next.Creates = seen.Creates // the counter has never been reset
 	}
 	return &jute.PutRequest{
 		Path: path, Mode: mode, Data: then.Data, ACL: then.ACL, Owner: then.Owner, Ctime: then.Ctime, Mtime: then.Mtime,
-		Version: next.Version, Aversion: next.Aversion, Creates: next.Creates, ExcessCreates: next.ExcessCreates,
+		Version: next.Version, Aversion: next.Aversion, Creates: next.Creates,
 	}
 }

@@ -117,7 +117,7 @@ func halfWritten(now *live, n *node) bool {
 // cversion.
 func behind(now *live, n *node) bool {
 	return now.exists && !now.Owner.IsEphemeral() && now.Czxid != n.Czxid && n.Creates > 0 && now.Creates <= n.Creates &&
-		(now.Creates < math.MaxInt32 || n.ExcessCreates > 0 && now.ExcessCreates <= n.ExcessCreates)
+		(now.Creates < math.MaxInt32 || n.Creates > math.MaxInt32)
 }
 
 // request returns the put that a node still needs, or nil.
@@ -139,7 +139,7 @@ func (u *undeletion) request(n *node) (*jute.PutRequest, error) {
 		return request(n, &now, u.destination(n), jute.PutChange, reserve), nil
 	case behind(&now, n):
 		q := request(n, &now, u.destination(n), jute.PutCreates, reserve)
-		return &jute.PutRequest{Path: q.Path, Mode: q.Mode, Creates: q.Creates, ExcessCreates: q.ExcessCreates}, nil
+		return &jute.PutRequest{Path: q.Path, Mode: q.Mode, Creates: q.Creates}, nil
 	}
 	return nil, nil // a reply was lost, or a client created the node
 }

@@ -130,7 +130,7 @@ func sequenceText(n tree.Node, path string, k *stage.Keeper) string {
 		clients  = "ClickHouse accepts larger numbers, but ZooKeeper clients that parse them as 32 bits fail"
 	)
 	var state string
-	switch next := n.Creates64(); {
+	switch next := n.Creates(); {
 	case next < 0:
 		state = "because its counter has overflowed: " + recreate
 	case next < tree.HighCreates:
@@ -146,5 +146,5 @@ func sequenceText(n tree.Node, path string, k *stage.Keeper) string {
 	default:
 		state = "close to 2^31, where numbers repeat or become negative: " + recreate + ", or " + enable
 	}
-	return fmt.Sprintf("the next sequence number of %s is %d, %s", path, n.Creates64(), state)
+	return fmt.Sprintf("the next sequence number of %s is %d, %s", path, n.Creates(), state)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -66,7 +67,7 @@ func TestCrashFirstStart(t *testing.T) {
 			s.cutPower(rng)
 			if err := s.configure(nil).TryStart(); err != nil {
 				t.Fatalf("seed %d: the power was cut after %d changes, and the next start fails: %v\nthe files:\n%s",
-					seed, changes, err, s.disk.Tree())
+					seed, changes, err, disktest.Files(s.disk))
 			}
 			s.Stop()
 		}

@@ -121,7 +121,7 @@ func TestFailingSnapshot(t *testing.T) {
 
 // snapshotsOn lists the snapshots that are finished.
 func snapshotsOn(disk *disk.MemFS) (names []string) {
-	for line := range strings.Lines(disk.Tree()) {
+	for line := range strings.Lines(disktest.Files(disk)) {
 		if name, _, _ := strings.Cut(line, " "); strings.Contains(name, "/snapshots/") && !strings.HasSuffix(name, ".tmp") {
 			names = append(names, name)
 		}

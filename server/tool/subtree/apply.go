@@ -94,10 +94,11 @@ func (a *applier) node(ctx context.Context, n *Node) error {
 	if n.Owner.IsEphemeral() || now != nil && now.ephemeral {
 		return nil
 	}
-	if now != nil && n.creates() > now.creates {
-		a.missing[n.Path], a.wanted[n.Path] = n.creates()-now.creates, n.creates()
+	if now != nil && n.Creates > now.creates {
+		a.missing[n.Path] = n.Creates - now.creates
+		a.wanted[n.Path] = n.Creates
 	} else if now == nil && n.Creates > 0 && !a.Counters {
-		a.missing[n.Path] = n.creates()
+		a.missing[n.Path] = n.Creates
 	}
 	if now == nil {
 		a.countChild(n.Path)
@@ -128,10 +129,10 @@ func (a *applier) add(n *Node, path string) *write {
 	if a.Counters {
 		q := &jute.PutRequest{
 			Path: at, Data: n.Data, ACL: n.ACL, Owner: n.Owner, Ctime: n.Ctime, Mtime: n.Mtime, Version: n.Version, Aversion: n.Aversion,
-			Creates: n.Creates, ExcessCreates: n.ExcessCreates, Counted: a.isCounted(n),
+			Creates: n.Creates, Counted: a.isCounted(n),
 		}
 		done := r.done
-		r.done = func(err error) error { return done(explainExcess(err, path, n.creates())) }
+		r.done = func(err error) error { return done(explainExcess(err, path, n.Creates)) }
 		r.op, r.record = messages.OpPut, q
 		r.settled = func(ctx context.Context) bool { return a.isPut(ctx, path, q) }
 		return r

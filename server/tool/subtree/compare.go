@@ -174,7 +174,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 	now := p.now[n.Path]
 	if now != nil {
 		now.stays = true
-		now.whole = now.ctime == n.Ctime && now.creates >= n.creates()
+		now.whole = now.ctime == n.Ctime && now.creates >= n.Creates
 	}
 	switch {
 	case n.Owner.IsEphemeral():

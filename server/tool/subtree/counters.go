@@ -66,9 +66,7 @@ func raiseCreates(ctx context.Context, c *client.Client, path string, by int64) 
 
 // putCreates raises a node's count of created children in one request, which only an administrator may send.
 func putCreates(ctx context.Context, c *client.Client, path string, count int64) error {
-	q := jute.PutRequest{Path: path, Mode: jute.PutCreates}
-	q.Creates, q.ExcessCreates = messages.SplitCreates(count)
-	_, err := c.Put(ctx, q)
+	_, err := c.Put(ctx, jute.PutRequest{Path: path, Mode: jute.PutCreates, Creates: count})
 	if err == nil || errors.Is(err, messages.ErrNodeExists) { // the count is already high enough
 		return nil
 	}

@@ -21,7 +21,7 @@ type guarded struct {
 func (g *guarded) Append(dst []byte) []byte { return g.guard.Append(g.record.Append(dst)) }
 
 func guardOf(n *Node) jute.Guard {
-	return jute.Guard{Czxid: n.Czxid, Version: n.Version, Aversion: n.Aversion, Creates: int32(n.creates() & math.MaxInt32)}
+	return jute.Guard{Czxid: n.Czxid, Version: n.Version, Aversion: n.Aversion, Creates: int32(n.Creates & math.MaxInt32)}
 }
 
 // supportsGuards reports whether the server supports guards. ZooKeeper closes the connection after the request, so supportsGuards also

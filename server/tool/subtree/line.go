@@ -89,7 +89,7 @@ func newNodeLine(n *Node) nodeLine {
 		acl[i] = a.String()
 	}
 	l := nodeLine{
-		Path: &path, ACL: &acl, Creates: n.creates(), Version: n.Version, Aver: n.Aversion, Ctime: timestamp(n.Ctime),
+		Path: &path, ACL: &acl, Creates: n.Creates, Version: n.Version, Aver: n.Aversion, Ctime: timestamp(n.Ctime),
 		Mtime: timestamp(n.Mtime), Czxid: n.Czxid.String(),
 	}
 	switch {
@@ -153,7 +153,7 @@ func explainJSON(err error, length int) error {
 func (l *nodeLine) node() (*Node, error) {
 	n := &Node{
 		ACL: messages.WorldACL(messages.PermAll), Version: l.Version, Aversion: l.Aver, Ctime: int64(l.Ctime),
-		Mtime: int64(max(l.Mtime, l.Ctime)),
+		Mtime: int64(max(l.Mtime, l.Ctime)), Creates: l.Creates,
 	}
 	if *l.Path != topPath {
 		n.Path = *l.Path
@@ -162,12 +162,10 @@ func (l *nodeLine) node() (*Node, error) {
 				`without . or ..; "." alone is the exported node`, n.Path)
 		}
 	}
-	count := l.Creates
-	if count < 0 && count >= math.MinInt32/2 { // early releases exported a count of 2³⁰ or more as that count minus 2³¹
-		count &= math.MaxInt32
+	if n.Creates < 0 && n.Creates >= math.MinInt32/2 { // early releases exported a count of 2³⁰ or more as that count minus 2³¹
+		n.Creates &= math.MaxInt32
 	}
-	n.Creates, n.ExcessCreates = messages.SplitCreates(count)
-	if count < 0 || n.Ctime < 0 || n.Mtime < 0 {
+	if n.Creates < 0 || n.Ctime < 0 || n.Mtime < 0 {
 		return nil, errors.New("creates, ctime and mtime must not be negative")
 	}
 	var err error

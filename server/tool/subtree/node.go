@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 	"slices"
 	"strings"
 
@@ -20,18 +21,14 @@ type Node struct {
 	// Owner is the session of an ephemeral node, or marks a container or TTL node. Only Troupe servers report whether a node is a
 	// container or TTL node.
 	Owner        messages.Owner
-	Creates      int32 // number of children ever created, which is the next sequence number
+	Creates      int64 // number of children ever created, which is the next sequence number
 	Version      int32 // data version
 	Aversion     int32 // ACL version
 	Ctime, Mtime int64 // Unix milliseconds
 	Czxid        messages.Zxid
 
-	ExcessCreates int64 // the part of the number of children ever created above 2³¹-1; see messages.SplitCreates
-
 	keepACL bool // an existing node keeps its current ACL
 }
-
-func (n *Node) creates() int64 { return int64(n.Creates) + n.ExcessCreates }
 
 // Source provides the nodes of a subtree.
 type Source interface {
@@ -72,8 +69,8 @@ func (p Place) Nodes(ctx context.Context, f func(*Node) error) error {
 		n := Node{
 			Path: relative(p.Path, w.Path), Data: w.Data, ACL: w.ACL, Owner: w.Owner,
 			Version: w.Stat.Version, Aversion: w.Stat.Aversion, Ctime: w.Stat.Ctime, Mtime: w.Stat.Mtime, Czxid: w.Stat.Czxid,
+			Creates: walkedCreates(w),
 		}
-		n.Creates, n.ExcessCreates = messages.SplitCreates(walkedCreates(w))
 		if w.Stat.EphemeralOwner != 0 {
 			n.Owner = messages.Owner(w.Stat.EphemeralOwner)
 		}
@@ -133,8 +130,8 @@ func creates(s *messages.Stat) int32 { return int32(uint32(s.Cversion+s.NumChild
 
 // walkedCreates returns the complete number of children that a node has ever had.
 func walkedCreates(w *client.Walked) int64 {
-	if w.ExcessCreates != 0 {
-		return int64(w.Creates) + w.ExcessCreates
+	if w.Creates > math.MaxInt32 {
+		return w.Creates
 	}
 	return int64(creates(&w.Stat))
 }

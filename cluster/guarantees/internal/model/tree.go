@@ -226,7 +226,7 @@ func (t *Tree) change(h messages.TxnHeader, change messages.TxnBody) error {
 		t.undo = append(t.undo, func() { t.unlink(n) })
 		t.triggers = append(t.triggers, Trigger{messages.EventNodeCreated, path, n.ACL})
 		t.childrenChanged(parent, h.Zxid)
-		parent.Creates = c.ParentCreates64()
+		parent.Creates = c.ParentCreates
 	case *messages.DeleteTxn:
 		if len(n.children) > 0 {
 			return fmt.Errorf("it deletes %s, which has children", path)

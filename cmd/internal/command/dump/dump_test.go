@@ -173,7 +173,7 @@ func TestSnapshotUpToDamage(t *testing.T) {
 	}
 	open := messages.WorldACL(messages.PermAll)
 	for i := range 200 {
-		apply(&messages.CreateTxn{Path: fmt.Sprintf("/n%03d", i), Data: []byte("some data"), ACL: open, ParentCreates: int32(i + 1)})
+		apply(&messages.CreateTxn{Path: fmt.Sprintf("/n%03d", i), Data: []byte("some data"), ACL: open, ParentCreates: int64(i + 1)})
 	}
 	// A freed slot in front is taken by a child of a node behind.
 	apply(&messages.DeleteTxn{Path: "/n000"})

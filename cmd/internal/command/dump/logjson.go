@@ -106,7 +106,7 @@ func newBodyJSON(op messages.OpCode, body messages.TxnBody, secrets bool) bodyJS
 	}
 	switch b := body.(type) {
 	case *messages.CreateTxn:
-		creates := b.ParentCreates64()
+		creates := b.ParentCreates
 		j.Path, j.ACL, j.ParentCreates = b.Path, newACLJSON(b.ACL), &creates
 		j.ownerJSON = newOwnerJSON(b.Owner)
 		j.setData(b.Data)

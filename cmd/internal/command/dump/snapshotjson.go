@@ -78,7 +78,7 @@ func (w *snapshotJSON) node(n *shownNode) error {
 		Kind: "node", Path: n.path, Data: n.Data, DataBytes: len(n.Data), Version: n.Version, Cversion: n.cversion(),
 		Aversion: n.Aversion, Czxid: n.Czxid.String(), Mzxid: n.Mzxid.String(), Pzxid: n.Pzxid.String(),
 		Ctime: jsonTime(n.Ctime), CtimeMs: n.Ctime, Mtime: jsonTime(n.Mtime), MtimeMs: n.Mtime,
-		Children: n.children, Creates: n.Creates64(), ACLID: n.ACL, ACL: newACLJSON(n.list), ownerJSON: newOwnerJSON(n.Owner),
+		Children: n.children, Creates: n.Creates, ACLID: n.ACL, ACL: newACLJSON(n.list), ownerJSON: newOwnerJSON(n.Owner),
 	})
 }
 

@@ -60,7 +60,7 @@ func (w *snapshotText) node(n *shownNode) error {
 }
 
 // cversion is what clients see: the file has the number of creates, which counts no deletes.
-func (n *shownNode) cversion() int32 { return 2*int32(n.Creates64()) - int32(n.children) }
+func (n *shownNode) cversion() int32 { return 2*int32(n.Creates) - int32(n.children) }
 
 var topTitles = map[string]string{
 	"children": "most children",

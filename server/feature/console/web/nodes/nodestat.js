@@ -51,12 +51,11 @@ function Zxids({ stat }) {
 /** @param {{node: Read, rights?: any, create?: any}} props rights and create are the buttons in the ACL and Children rows */
 export function Facts({ node, rights, create }) {
   const { stat, made } = node;
-  const total = BigInt(made) + BigInt(node.made_excess ?? 0);
   return html`<dl class="facts">
     <dt>Type</dt><dd>${lifetime(node)}</dd>
     <dt>Created</dt><dd>${stat.ctime ? `${time(stat.ctime)}, ${ago(stat.ctime)}` : "with the ensemble (built-in node)"}</dd>
     <dt>Children</dt><dd class="row"><span>${stat.children ? noun(stat.children, "child", "children") : "none"}</span>${create}</dd>
-    ${made > 0 && html`<dt>Sequence</dt><dd>next number ${String(total).padStart(10, "0")}</dd>`}
+    ${Number(made) > 0 && html`<dt>Sequence</dt><dd>next number ${made.padStart(10, "0")}</dd>`}
     <dt>ACL</dt><dd class="row"><${Rights} acl=${node.acl} /> ${rights}</dd>
     <${Watchers} node=${node} />
     <dt>Zxids</dt><dd><${Zxids} stat=${stat} /></dd>
