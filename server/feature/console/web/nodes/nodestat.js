@@ -24,7 +24,7 @@ export function Warnings({ node }) {
 function lifetime({ kind, ttl = 0, stat, made }) {
   if (kind === "ephemeral") return html`ephemeral: owned by <${Holder} id=${stat.owner} />`;
   if (kind === "container")
-    return `container: deleted automatically after its last child is deleted${made === 0 ? " (it has had no children yet)" : ""}`;
+    return `container: deleted automatically after its last child is deleted${made === "0" ? " (it has had no children yet)" : ""}`;
   if (kind !== "ttl") return "persistent: remains until it is deleted";
   if (stat.children) return `TTL: expires ${span(ttl)} after its last change, once it has no children`;
   const left = stat.mtime + ttl - Date.now();
