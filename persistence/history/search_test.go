@@ -260,7 +260,7 @@ func TestSinceAfterTheClockWentBackInTheLog(t *testing.T) {
 			if i > peak {
 				ms -= 500_000
 			}
-			k.doAt(ms, ann, messages.OpCreate, &messages.CreateTxn{Path: fmt.Sprint("/n", i), ParentCreates: int64(i + 1)})
+			k.doAt(ms, ann, messages.OpCreate, &messages.CreateTxn{Path: fmt.Sprint("/n", i), ParentCreates: i + 1})
 		}
 		if got := k.lines(history.Query{Path: "/", Below: true, SinceMs: 900_000 + peak}); int64(len(got)) != 24-peak {
 			t.Errorf("peak %d: %v", peak, got)

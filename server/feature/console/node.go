@@ -21,7 +21,7 @@ type Node struct {
 	ACL  []Grant `json:"acl"`
 	Kind string  `json:"kind"`          // persistent, ephemeral, container or ttl
 	TTL  int64   `json:"ttl,omitempty"` // the node expires after this many milliseconds without changes or children
-	Made int64   `json:"made,string"`   // children ever created, which is the next sequence number; -1 if unknown
+	Made int64   `json:"made"`          // children ever created, which is the next sequence number; -1 if unknown
 	Most int64   `json:"most"`          // maximum size of the value in bytes
 	Self string  `json:"self"`          // the console's own session
 	// Later is the number of transactions since the value was written. It bounds the search of the log for the value's author. It is -1 if

@@ -177,7 +177,7 @@ func (w *write) create(op messages.OpCode, r jute.CreateRequest, result *Result)
 	case w.exceedsQuota(r.Path, 1, len(r.Data)):
 		return messages.ErrQuotaExceeded
 	}
-	w.record(&messages.CreateTxn{Path: r.Path, Data: r.Data, ACL: acl, Owner: owner, ParentCreates: int64(parent.Creates + 1)})
+	w.record(&messages.CreateTxn{Path: r.Path, Data: r.Data, ACL: acl, Owner: owner, ParentCreates: parent.Creates + 1})
 	if result.Op == messages.OpCreate2 {
 		result.Stat = w.stat(w.nodes[r.Path])
 	}

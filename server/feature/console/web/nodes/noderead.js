@@ -7,7 +7,7 @@ import { bytesOf, open } from "./value.js";
 /**
  * The response of /console/api/node. `data` is base64, zxids and session IDs are hex (0x…), and times are milliseconds since 1970.
  * @typedef {{path: string, data: string | null, size: number, stat: Stat, acl: Grant[], kind: "persistent" | "ephemeral" | "container" | "ttl",
- *   ttl?: number, made: string, most: number, self: string, later: number, warnings?: string[]}} NodeAnswer
+ *   ttl?: number, made: number, most: number, self: string, later: number, warnings?: string[]}} NodeAnswer
  * @typedef {{czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number, cversion: number, aversion: number,
  *   owner?: string, children: number}} Stat
  * @typedef {{scheme: string, id: string, perms: string}} Grant

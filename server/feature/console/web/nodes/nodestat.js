@@ -24,7 +24,7 @@ export function Warnings({ node }) {
 function lifetime({ kind, ttl = 0, stat, made }) {
   if (kind === "ephemeral") return html`ephemeral: owned by <${Holder} id=${stat.owner} />`;
   if (kind === "container")
-    return `container: deleted automatically after its last child is deleted${made === "0" ? " (it has had no children yet)" : ""}`;
+    return `container: deleted automatically after its last child is deleted${made === 0 ? " (it has had no children yet)" : ""}`;
   if (kind !== "ttl") return "persistent: remains until it is deleted";
   if (stat.children) return `TTL: expires ${span(ttl)} after its last change, once it has no children`;
   const left = stat.mtime + ttl - Date.now();
@@ -55,7 +55,7 @@ export function Facts({ node, rights, create }) {
     <dt>Type</dt><dd>${lifetime(node)}</dd>
     <dt>Created</dt><dd>${stat.ctime ? `${time(stat.ctime)}, ${ago(stat.ctime)}` : "with the ensemble (built-in node)"}</dd>
     <dt>Children</dt><dd class="row"><span>${stat.children ? noun(stat.children, "child", "children") : "none"}</span>${create}</dd>
-    ${Number(made) > 0 && html`<dt>Sequence</dt><dd>next number ${made.padStart(10, "0")}</dd>`}
+    ${made > 0 && html`<dt>Sequence</dt><dd>next number ${String(made).padStart(10, "0")}</dd>`}
     <dt>ACL</dt><dd class="row"><${Rights} acl=${node.acl} /> ${rights}</dd>
     <${Watchers} node=${node} />
     <dt>Zxids</dt><dd><${Zxids} stat=${stat} /></dd>
