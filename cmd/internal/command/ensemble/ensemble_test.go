@@ -9,7 +9,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -216,7 +215,8 @@ func TestCurrentEpoch(t *testing.T) {
 }
 
 func TestProcessUse(t *testing.T) {
-	if _, memory := processUse(os.Getpid()); (memory > 1<<20) != (runtime.GOOS == "linux") {
+	_, withoutProc := os.Stat(fmt.Sprintf("/proc/%d/stat", os.Getpid()))
+	if _, memory := processUse(os.Getpid()); (memory > 1<<20) != (withoutProc == nil) {
 		t.Errorf("this process uses %d bytes", memory)
 	}
 	if cpu, memory := processUse(1 << 30); cpu != 0 || memory != 0 {
