@@ -38,9 +38,9 @@ func (e *Env) Committed() View { return View{read: e.Read} }
 // catchUpInterval is how often CatchUp checks the tree.
 const catchUpInterval = 500 * time.Microsecond
 
-// CatchUp waits until a leader's tree has the writes that followers may have answered. With followerCommit, a client's next request can
-// reach BeforePrep while Committed still lacks its previous write. CatchUp is for the hook points that run only on the leader, BeforePrep
-// and BeforeProposal. It returns immediately without that setting, or if the stage was made in another role.
+// CatchUp waits until a leader's tree has the writes that followers may have answered. Committed always has those that the item's own
+// client has seen, but can lack the latest ones of other members' clients. CatchUp is for the hook points that run only on the leader,
+// BeforePrep and BeforeProposal. It returns immediately with followerCommit=false, or if the stage was made in another role.
 //
 // The wait takes up to one round trip between members, so call it in a child or a goroutine, and not in Handle. It fails if ctx ends.
 func (e *Env) CatchUp(ctx context.Context) error {

@@ -135,6 +135,8 @@ func (a *finalActor) handle(ctx actor.Context) {
 		// The tracker must know of every session that has been opened by now, so what final has to say goes first.
 		a.flush(ctx)
 		ctx.Send(a.env.Sessions, m)
+	case stage.MemberRequests:
+		ctx.Send(m.To, m.Requests)
 	case stage.Quiesce:
 		a.flush(ctx)
 		ctx.Send(m.To, stage.Quiet{Stage: stage.NameFinal})

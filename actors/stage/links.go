@@ -28,6 +28,11 @@ func (l *Links) Entry() *actor.PID {
 	return l.Request
 }
 
+// ChecksWrites reports whether this server passes writes to a custom stage at BeforePrep or BeforeProposal.
+func (l *Links) ChecksWrites() bool {
+	return l.Custom != nil && (len(l.Custom.BeforePrep) > 1 || len(l.Custom.BeforeProposal) > 1)
+}
+
 // Links holds the addresses of a stage's neighbors. An actor's address is derived from its name, so the address is known before the
 // actor is spawned. Links are valid for one generation of the pipeline, or until the next Relink.
 type Links struct {

@@ -116,6 +116,8 @@ func (a *leaderActor) Receive(ctx actor.Context) {
 		a.core.rejected(m, now)
 	case *messages.SyncRequests:
 		a.core.Syncs(m, now)
+	case stage.MemberRequests:
+		ctx.Send(a.links.Commit, m)
 	case *messages.Revalidate:
 		if a.links != nil {
 			a.core.offers.revalidate(m)

@@ -184,22 +184,30 @@ func (a *learnerHandlerActor) fromLearner(ctx actor.Context, msg any) {
 			m.Items[i].Origin = a.server
 		}
 		m.Sent = a.env.Runtime.Clock.MonoUs()
-		a.toPipeline(ctx, m, func(l *stage.Links) *actor.PID { return l.Writes })
+		switch {
+		case !a.mayForward(ctx):
+		case a.links.ChecksWrites():
+			ctx.Send(a.leader, stage.MemberRequests{Requests: m, To: a.links.Writes})
+		default:
+			ctx.Send(a.links.Writes, m)
+		}
 	case *messages.Touches:
-		a.toPipeline(ctx, m, func(l *stage.Links) *actor.PID { return l.Sessions })
+		if a.mayForward(ctx) {
+			ctx.Send(a.links.Sessions, m)
+		}
 	case *messages.Revalidate:
 		m.Server = a.server
 		ctx.Send(a.leader, m)
 	}
 }
 
-// toPipeline passes on what a learner's clients want. A learner that asks before it was told UpToDate is out of step.
-func (a *learnerHandlerActor) toPipeline(ctx actor.Context, msg any, to func(*stage.Links) *actor.PID) {
+// mayForward reports whether the learner may send its clients' requests to the pipeline. One that does so before UpToDate is dropped.
+func (a *learnerHandlerActor) mayForward(ctx actor.Context) bool {
 	if !a.up || a.links == nil {
 		a.drop(ctx, "it forwarded client requests before it was up to date")
-		return
+		return false
 	}
-	ctx.Send(to(a.links), msg)
+	return true
 }
 
 func (a *learnerHandlerActor) broadcast(ctx actor.Context, msg any) {

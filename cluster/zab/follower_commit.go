@@ -35,6 +35,7 @@ import (
 //
 //   - Linearizable reads, reconnects and backups wait until the offers that were open at their arrival are settled (see settled).
 //   - A session may exist although the leader's tree lacks it (see revalidate).
+//   - Custom stages read the leader's tree, so a learner's requests reach them after its earlier Acks (stage.MemberRequests).
 //   - A synchronization truncates a learner's log to committed, and lets a repaired or new directory vote (see admit).
 //   - Digests are compared at committed, which no follower may have passed. Offers pause for that (leader_digest.go).
 //   - Rejections must precede the commit of later writes, so a follower gets its own before each offer (see send).
