@@ -146,13 +146,12 @@ build_troupe() {
 	fi
 }
 
-# build_distant_troupe puts a script in place of the binary. Its servers have followerCommit, and .ci/distant delays their connections.
+# build_distant_troupe puts a script in place of the binary. .ci/distant delays the connections of its servers.
 build_distant_troupe() {
 	go build -o "$CI_TEMP/distant/troupe" ./cmd/troupe || return
 	install /dev/stdin "$CI_TEMP/troupe" <<-SCRIPT
 		#!/bin/sh
 		[ "\$1" = serve ] || exec "$CI_TEMP/distant/troupe" "\$@"
-		export TROUPE_FOLLOWER_COMMIT=true
 		grep -q allow /proc/self/setgroups || exec "$CI_TEMP/distant/troupe" "\$@" # in a test's user namespace
 		exec $(command -v setpriv) --groups $DISTANT_GROUP "$CI_TEMP/distant/troupe" "\$@"
 	SCRIPT

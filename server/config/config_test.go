@@ -281,27 +281,14 @@ func TestAutocreateByVariable(t *testing.T) {
 	}
 }
 
-func TestFollowerCommitWithManyVoters(t *testing.T) {
-	const three = "dataDir=/data\nclientPort=2181\nmyid=1\ninitLimit=10\nsyncLimit=5\n" +
-		"server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n"
-	const five = "server.4=d:2888:3888\nserver.5=e:2888:3888\n"
-	for lines, want := range map[string]bool{
-		"followerCommit=true":                                                   false,
-		"followerCommit=true\nserver.4=d:2888:3888:observer":                    false,
-		"followerCommit=true\nserver.4=d:2888:3888":                             true,
-		five + "followerCommit=true":                                            true,
-		five + "followerCommit=false":                                           false,
-		five + "followerCommit=true\ngroup.1=1:2:3:4:5\nweight.4=0\nweight.5=0": false,
-	} {
-		_, warnings, err := loadText(three+lines, nil, nil, nil)
-		if got := strings.Contains(fmt.Sprint(warnings), "more than three voters"); err != nil || got != want {
-			t.Errorf("%q: got %v, %v", lines, warnings, err)
-		}
-	}
-	for expected, want := range map[string]bool{"3": false, "5": true} {
-		_, warnings, err := loadText("dataDir=/data\nclientPort=2181\njoin=a,b,c\nfollowerCommit=true\nbootstrapExpect="+expected, nil, nil, nil)
-		if got := strings.Contains(fmt.Sprint(warnings), "more than three voters"); err != nil || got != want {
-			t.Errorf("bootstrapExpect=%s: got %v, %v", expected, warnings, err)
+func TestFollowerCommitIsOnUnlessTurnedOff(t *testing.T) {
+	const three = "myid=1\ninitLimit=10\nsyncLimit=5\nserver.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n"
+	for _, members := range []string{"", three, three + "server.4=d:2888:3888\nserver.5=e:2888:3888\n"} {
+		for line, want := range map[string]bool{"": true, "followerCommit=true": true, "followerCommit=false": false} {
+			c, warnings, err := loadText("dataDir=/data\nclientPort=2181\n"+members+line, nil, nil, nil)
+			if err != nil || c.Ensemble.FollowerCommit != want || strings.Contains(fmt.Sprint(warnings), "followerCommit") {
+				t.Errorf("%q: got %v, %v", members+line, warnings, err)
+			}
 		}
 	}
 }
@@ -311,9 +298,6 @@ func TestLeaderPrefer(t *testing.T) {
 	c, warnings, err := loadText(standalone+"1, zk-2.example.,[fd00::1],fd00::2,10.0.0.1", nil, nil, nil)
 	if err != nil || len(c.Ensemble.LeaderPrefer) != 5 || len(warnings) != 1 || !strings.Contains(warnings[0].Text, "standalone") {
 		t.Errorf("valid entries on a standalone server: %v, %v", warnings, err)
-	}
-	if _, warnings, err := loadText(standalone+"\nfollowerCommit=true", nil, nil, nil); err != nil || len(warnings) != 1 {
-		t.Errorf("followerCommit on a standalone server: %v, %v", warnings, err)
 	}
 	for _, value := range []string{"0", "256", "-1", "1 2", "1;2", "zk1:2888", "[fd00::1]:2888", "zk*", "."} {
 		if _, _, err := loadText(standalone+value, nil, nil, nil); err == nil || !strings.Contains(err.Error(), "invalid entry") {

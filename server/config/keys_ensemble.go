@@ -70,7 +70,7 @@ var ensembleTimingGroup = &keyGroup{
 				"roll`, a restore or a reconfiguration, within ten minutes after `move-leader` or `roll --restore-leader` (unless the current "+
 				"leader has restarted since), or while that voter has no election link to another one or less than 256 MiB free for its log; "+
 				"the leader logs the reason. Each member decides from its own configuration whether it is preferred.").ours(),
-		keyBool("followerCommit", "false", func(c *Config) any { return &c.Ensemble.FollowerCommit },
+		keyBool("followerCommit", "true", func(c *Config) any { return &c.Ensemble.FollowerCommit },
 			"Lets a follower answer writes and syncs after one round trip to the leader instead of two, if both have this setting and are a "+
 				"quorum together, as with three voters. It has no effect on observers. A read without `sync` on the leader can then miss "+
 				"another session's completed write, as on any follower.").ours(),

@@ -367,11 +367,6 @@ func (l *loader) validateZoneKeys() {
 	if standalone && len(c.Ensemble.LeaderPrefer) > 0 {
 		l.warnIf("leader.prefer", func(string) string { return "has no effect, because this server runs standalone" })
 	}
-	if m := c.Ensemble.Membership; c.Ensemble.FollowerCommit && standalone {
-		l.warnIf("followerCommit", func(string) string { return "has no effect, because this server runs standalone" })
-	} else if c.Ensemble.FollowerCommit && len(m.Groups) == 0 && (len(m.Voters()) > 3 || (c.Pending() && c.Join.BootstrapExpect > 3)) {
-		l.warnIf("followerCommit", func(string) string { return "has no effect with more than three voters" })
-	}
 }
 
 func (l *loader) membershipSource() string {

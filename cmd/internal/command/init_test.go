@@ -198,18 +198,37 @@ func TestNewHostsDoNotGetTheAliasesOfASingleHost(t *testing.T) {
 
 func TestInitSetsTheKeysForZones(t *testing.T) {
 	dir := t.TempDir()
-	provisionIn(t, t.TempDir(), "init a b c d e --out DIR --follower-commit", 0, "no effect with more than three voters")
 	provisionIn(t, dir, "init zk1 zk2 zk3 --out DIR --leader-prefer zk1,zk4", 2, `"zk4": expected one of the HOST arguments`)
-	provisionIn(t, dir, "init zk1 fd00::2 zk3 --out DIR --leader-prefer ZK1,[fd00::2] --follower-commit", 0, "")
+	provisionIn(t, dir, "init zk1 fd00::2 zk3 --out DIR --leader-prefer ZK1,[fd00::2] --follower-commit=false", 0, "")
 	provisionIn(t, dir, "init zk4 --replace zk1 --out DIR", 0, "zk1 was a preferred leader")
 	for _, host := range []string{"zk3", "zk4"} {
 		c, warnings, err := config.Load(filepath.Join(dir, host, "zoo.cfg"), nil, nil)
 		if err != nil || len(warnings) > 0 {
 			t.Fatalf("%s: %v, %v", host, warnings, err)
 		}
-		if !c.Ensemble.FollowerCommit || !slices.Equal(c.Ensemble.LeaderPrefer, []string{"ZK1", "[fd00::2]"}) {
+		if c.Ensemble.FollowerCommit || !slices.Equal(c.Ensemble.LeaderPrefer, []string{"ZK1", "[fd00::2]"}) {
 			t.Errorf("%s has\n%s", host, c.Text)
 		}
 	}
-	provisionIn(t, dir, "init zk5 zk6 --add --out DIR", 0, "no effect with more than three voters")
+}
+
+// The settings of 0.7 have the field only if the flag was given.
+func TestInitKeepsFollowerCommitForLaterHosts(t *testing.T) {
+	dir := t.TempDir()
+	provisionIn(t, dir, "init zk1 zk2 zk3 --out DIR", 0, "")
+	path := filepath.Join(dir, "admin", "ensemble.json")
+	stored, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, after, found := strings.Cut(string(stored), `"follower_commit": true,`)
+	if err := os.WriteFile(path, []byte(before+after), 0o600); err != nil || !found {
+		t.Fatalf("cannot remove the field from %s: %v", stored, err)
+	}
+	provisionIn(t, dir, "init zk4 --replace zk1 --out DIR", 0, "")
+	for _, host := range []string{"zk3", "zk4"} {
+		if c, _, err := config.Load(filepath.Join(dir, host, "zoo.cfg"), nil, nil); err != nil || !c.Ensemble.FollowerCommit {
+			t.Errorf("%s lacks followerCommit: %v", host, err)
+		}
+	}
 }

@@ -67,11 +67,11 @@ func TestRenderingIsRepeatable(t *testing.T) {
 
 func TestValuesForZones(t *testing.T) {
 	need(t, "helm")
-	out := mustRun(t, "helm", "template", chart, "--set", "leaderPrefer={zk-0,zk-1},followerCommit=true")
-	if !strings.Contains(out, "leader.prefer=zk-0,zk-1\n") || !strings.Contains(out, "followerCommit=true\n") {
+	out := mustRun(t, "helm", "template", chart, "--set", "leaderPrefer={zk-0,zk-1},followerCommit=false")
+	if !strings.Contains(out, "leader.prefer=zk-0,zk-1\n") || !strings.Contains(out, "followerCommit=false\n") {
 		t.Errorf("the manifests lack the keys:\n%s", out)
 	}
-	out = mustRun(t, "helm", "template", chart, "--set", "leaderPrefer=null,followerCommit=null")
+	out = mustRun(t, "helm", "template", chart, "--set", "leaderPrefer=null")
 	if strings.Contains(out, "leader.prefer") || strings.Contains(out, "followerCommit") {
 		t.Errorf("the manifests have the keys without the values:\n%s", out)
 	}

@@ -69,8 +69,8 @@
 // fail the test. That run shows that the model accepts ZooKeeper wherever Troupe promises no more than it does. TestLossNoticed shows that
 // it reports writes that a power failure has destroyed.
 //
-// The clients only produce load. For Troupe, the seed also decides whether the servers have Keeper's operations and local sessions. Half
-// of the seeds set followerCommit, also in TestLockSafety.
+// The clients only produce load. For Troupe, the seed also decides whether the servers have Keeper's operations and local sessions. Some
+// seeds turn followerCommit off, also in TestLockSafety.
 //
 //   - Loaders send random requests of the whole API, with ACLs, quotas, TTL and container nodes and all kinds of watches (load_test.go).
 //   - Reconnectors resume their session on the same or another member while a burst of writes is in flight (load_test.go).

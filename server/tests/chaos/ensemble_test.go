@@ -51,22 +51,22 @@ func newEnsemble(t *testing.T, o servertest.Options) *ensemble {
 	return e
 }
 
-// drawFollowerCommit sets followerCommit for half of the seeds, before the members start. In a third of those runs, each member draws its
-// own value at each start.
+// drawFollowerCommit keeps the default of followerCommit for two thirds of the seeds. Of the others, half turn it off before the members
+// start, and half let each member draw its own value at each start.
 func (e *ensemble) drawFollowerCommit(seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 2))
-	if rng.IntN(2) == 1 || !strict() {
+	if rng.IntN(3) > 0 || !strict() {
 		return
 	}
-	if rng.IntN(3) == 0 {
+	if rng.IntN(2) == 0 {
 		e.keyChanges = rng
 		e.t.Log("followerCommit changes at each start")
 		e.changeFollowerCommit()
 		return
 	}
-	e.t.Log("followerCommit=true")
+	e.t.Log("followerCommit=false")
 	for _, m := range e.Members {
-		m.Set("followerCommit=true")
+		m.Set("followerCommit=false")
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// laggingLeader is an ensemble with followerCommit whose leader can be kept from learning of a commit.
+// laggingLeader is an ensemble whose leader can be kept from learning of a commit.
 type laggingLeader struct {
 	*servertest.Ensemble
 	dropAcks  atomic.Bool
@@ -32,7 +32,6 @@ func startLaggingLeader(t *testing.T, keys ...string) *laggingLeader {
 	t.Helper()
 	l := &laggingLeader{}
 	change := func(_ *servertest.Member, o *server.Options) { o.Wrap = l.wrap }
-	keys = append(keys, "followerCommit=true")
 	l.Ensemble = servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(keys...), Change: change})
 	return l
 }

@@ -200,9 +200,6 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 	if len(hosts)%2 == 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d members tolerate no more failures than %d: use three or five\n", len(hosts), len(hosts)-1)
 	}
-	if s.FollowerCommit && len(hosts) > 3 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: --follower-commit has no effect with more than three voters")
-	}
 	if slices.ContainsFunc(hosts, func(h host) bool { return h.loopback() != hosts[0].loopback() }) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: some hosts are loopback addresses, which members on other machines cannot reach")
 	}
@@ -257,9 +254,6 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	}
 	if n := s.voters(); n%2 == 0 && n != old.voters() {
 		b.warn("%d voters tolerate no more failures than %d: use three or five", n, n-1)
-	}
-	if s.FollowerCommit && s.voters() > 3 && old.voters() <= 3 {
-		b.warn("followerCommit has no effect with more than three voters")
 	}
 	for _, text := range b.warnings {
 		cmd.PrintErrln("warning:", text)

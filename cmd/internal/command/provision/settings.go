@@ -59,7 +59,7 @@ type settings struct {
 	ListenAll      bool `json:"listen_all,omitempty"`
 
 	LeaderPrefer   []string `json:"leader_prefer,omitempty"`
-	FollowerCommit bool     `json:"follower_commit,omitempty"`
+	FollowerCommit bool     `json:"follower_commit"` // true if the stored settings lack it
 
 	FollowZooKeeper []string `json:"follow_zookeeper,omitempty"` // empty once the migration is finished
 
@@ -98,7 +98,7 @@ func (s *settings) flags() *pflag.FlagSet {
 	set.BoolVar(&s.EncryptBackups, "encrypt-backups", false, "encrypt backups; the default for an absolute or s3:// --backup-dir")
 	set.StringSliceVar(&s.FollowZooKeeper, "follow-zookeeper", nil, "migrate from the ZooKeeper servers at these quorum `addresses`")
 	set.StringSliceVar(&s.LeaderPrefer, "leader-prefer", nil, "the `hosts` that should lead, such as all but a distant tie-breaker")
-	set.BoolVar(&s.FollowerCommit, "follower-commit", false, "set followerCommit, which saves a round trip between three distant members")
+	set.BoolVar(&s.FollowerCommit, "follower-commit", true, "save a round trip between three members; =false sets followerCommit=false")
 	for _, p := range s.ports() {
 		set.IntVar(p.value, p.name, p.fallback, p.usage)
 	}
@@ -156,7 +156,7 @@ func loadSettings(dir string) (*settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &settings{}
+	s := &settings{FollowerCommit: true}
 	if err := json.Unmarshal(text, s); err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}

@@ -111,8 +111,8 @@ fourlwCommandsWhitelist: srvr, mntr, ruok
 listenOnAllIPs: false
 # The names of the pods that should lead (leader.prefer), such as [zk-troupe-0, zk-troupe-1]. A pod keeps the zone of its volume.
 leaderPrefer: []
-# Saves a follower's clients one round trip between three members. A read on the leader then needs a sync to see other sessions' writes.
-followerCommit: false
+# false costs a follower's clients a second round trip between three members. null leaves the server's default, which is true.
+followerCommit: null
 autopurge:
   snapRetainCount: 10
   purgeInterval: 1

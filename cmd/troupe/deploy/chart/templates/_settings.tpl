@@ -159,8 +159,8 @@ superUser.chart=troupe-admin
 {{- with .Values.leaderPrefer }}
 leader.prefer={{ join "," . }}
 {{- end }}
-{{- if .Values.followerCommit }}
-followerCommit=true
+{{- if kindIs "bool" .Values.followerCommit }}
+followerCommit={{ .Values.followerCommit }}
 {{- end }}
 {{- if kindIs "bool" .Values.service.hideClientAddresses }}
 hideClientAddresses={{ .Values.service.hideClientAddresses }}
