@@ -173,6 +173,7 @@ func (p *Pipeline) link(ctx actor.Context, base *stage.Env) {
 	}
 	set(&l.Snapshotter, stage.NameSnapshotter)
 	l.LastZxid = base.Tree.LastZxid
+	l.LeaderEpoch = base.Epoch
 	if p.reads == nil {
 		p.reads = final.NewDirectReads(base.Tree, base.Auth, base.Runtime)
 	}

@@ -44,6 +44,8 @@
 //	Touches              a learner's sessions → the leader's           with each answer to a heartbeat
 //	Revalidate           request → leader → commit → final → session   the answer goes back over the leader
 //	                     tracker
+//	Reconnect            a learner's request → as Revalidate           behind the session's earlier requests
+//	ReconnectVerdict     leader → learner → commit and request         before the completion of its barrier
 //	SessionOwnership     session tracker → prep                        before the session's requests from there
 //	TransferLeadership   leader → learner                              the last message of a term
 //

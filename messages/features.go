@@ -29,6 +29,8 @@ const (
 	// FeatureMemberLists means that the member treats its server.N lines as a request, and accepts MemberList while it leads.
 	// Every release from 0.8 on sets it, whatever its settings, so it also distinguishes those releases from 0.7.
 	FeatureMemberLists
+	// FeatureReconnects means that a leader accepts Reconnect. It appears only in MemberFeatures.Own.
+	FeatureReconnects
 )
 
 // FeatureEntry holds the last known features of a server.

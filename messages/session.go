@@ -60,6 +60,7 @@ type Revalidate struct {
 	Session  SessionID
 	Timeout  int32
 	Password []byte
+	Ticket   RequestID `msgpack:"-"` // of the Reconnect that it stands for on the leader; 0 if there is none
 }
 
 // Revalidated is the answer. The session's tree is not older than After when its client is served; 0 asks for nothing.
@@ -70,6 +71,26 @@ type Revalidated struct {
 	Timeout int32
 	Valid   bool
 	After   Zxid
+	Ticket  RequestID `msgpack:"-"` // as in the Revalidate
+}
+
+// Reconnect is a learner's Revalidate together with the barrier that would follow it (actors/stage/handshake.go). It is sent only to a
+// leader that has FeatureReconnects.
+type Reconnect struct {
+	Ticket   RequestID // of the answer that waits in the learner's commit processor
+	Conn     ConnID
+	Session  SessionID
+	Timeout  int32
+	Password []byte
+}
+
+// ReconnectVerdict is the leader's decision about a Reconnect. It precedes the completion of the barrier.
+type ReconnectVerdict struct {
+	Ticket  RequestID
+	Conn    ConnID
+	Session SessionID
+	Timeout int32
+	Valid   bool
 }
 
 // SessionOpened tells that a session's createSession has been applied.

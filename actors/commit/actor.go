@@ -43,6 +43,8 @@ func (a *commitActor) Receive(ctx actor.Context) {
 		a.noteArrival(0)
 		a.core.epoch = a.env.Epoch
 		a.core.Completed(m.Items)
+	case *messages.ReconnectVerdict:
+		a.core.verdict(m)
 	case *messages.Revalidate, stage.MemberRequests, stage.Quiesce, stage.DigestQuery:
 		// Their receivers must see everything committed so far, so they follow the same path as the transactions.
 		a.flush(ctx)

@@ -45,9 +45,7 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 			c.abandon(r, "a request has outlasted several leaders")
 		}
 	})
-	if !m.Transferred {
-		c.withdrawAnswers()
-	}
+	c.withdrawAnswers(m.Transferred)
 	c.forgetOutcomes(func(after messages.Zxid) bool { return after > c.last && !hasZxid(m.Items, after) })
 	c.failAbandoned()
 	c.confirmProvisional(m.Items)

@@ -6,9 +6,24 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// withdrawAnswers discards the waiting answers to reconnects that a failed leader has decided, and adds those reconnects to c.reconnects.
-// actors/stage/handshake.go explains why.
-func (c *Processor) withdrawAnswers() {
+// The answers to reconnects wait in the commit processor. actors/stage/handshake.go has the rules.
+
+// verdict puts the leader's decision into an Unchecked answer, unless that has been discarded.
+func (c *Processor) verdict(m *messages.ReconnectVerdict) {
+	q := c.byRequest.get(m.Ticket)
+	if q == nil {
+		return
+	}
+	if item := q.find(m.Ticket); item.outcome == nil {
+		r := &item.request
+		answer := stage.HandshakeAnswer{Kind: stage.KindOf(m.Valid), Timeout: m.Timeout, Password: stage.HandshakeAnswerOf(r).Password}
+		*r = answer.Request(r.Conn, r.Session, r.Ticket)
+	}
+}
+
+// withdrawAnswers discards the waiting answers to reconnects that the next leader must decide again, and adds those reconnects to
+// c.reconnects. After a transfer, those are only the ones whose barrier has not completed.
+func (c *Processor) withdrawAnswers(transferred bool) {
 	var queues []*sessionQueue
 	c.eachWaiting(func(item *queuedRequest) {
 		r := &item.request
@@ -16,7 +31,8 @@ func (c *Processor) withdrawAnswers() {
 			return
 		}
 		switch answer := stage.HandshakeAnswerOf(r); {
-		case answer.Kind != stage.Resume && answer.Kind != stage.Refuse: // the session is local
+		case answer.Kind == stage.ResumeLocal || answer.Kind == stage.OpenLocal:
+		case transferred && (item.outcome != nil || len(answer.Password) == 0):
 		case len(answer.Password) == 0:
 			c.abandon(r, "the leader that has checked the session has failed")
 		default:

@@ -44,6 +44,8 @@ type connActor struct {
 	lease      sessionLease
 	renewals   *session.Renewals
 	leaseTimer engine.Timer // nil if no check of the lease is scheduled
+
+	catchUpTimer engine.Timer // sends catchUpDue; nil if none is scheduled
 }
 
 func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, reg *auth.Registry, id messages.ConnID, t engine.Transport,
@@ -59,6 +61,7 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 	a.core.inTurns, a.core.errors = true, &rt.Metrics.Errors
 	a.core.admitSession, a.core.admitLarge = a.admitSession, a.admitLarge
 	a.core.balancer = a
+	a.core.leaderEpoch = links.LeaderEpoch
 	a.core.adoptIdentities(t)
 	_, a.stats.InProcess = t.(trustedTransport)
 	return a
@@ -97,6 +100,8 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.limitReattach(m.Timeout)
 	case handshakeLate:
 		a.handshakeLate()
+	case catchUpDue: // drained follows, and continues the handshake
+		a.catchUpTimer = nil
 	case evictSessionless:
 		a.evict()
 	case closeLate:
@@ -292,6 +297,9 @@ func (a *connActor) release() {
 	}
 	if a.leaseTimer != nil {
 		a.leaseTimer.Stop()
+	}
+	if a.catchUpTimer != nil {
+		a.catchUpTimer.Stop()
 	}
 	if a.livenessTimer != nil {
 		a.livenessTimer.Stop()

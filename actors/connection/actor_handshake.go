@@ -44,7 +44,7 @@ func (a *connActor) continueHandshake(ctx actor.Context) {
 	if s := a.core.wait.suspension; s != nil && s.timer == nil {
 		a.awaitLeader()
 	}
-	if a.core.wait.step == nil || !a.mayAnswer() {
+	if a.core.wait.step == nil || !a.mayAnswer() || a.awaitCatchUp() {
 		return
 	}
 	step := a.core.wait.step
@@ -59,6 +59,32 @@ func (a *connActor) continueHandshake(ctx actor.Context) {
 	case *messages.SessionReady:
 		a.sessionReady(ctx, m)
 	}
+}
+
+// catchUpTimeout limits the wait of a client that has seen more than this server, because another member may be able to serve it.
+const catchUpTimeout = time.Second
+
+// catchUpDue makes a connection compare its client's zxid with the tree again.
+type catchUpDue struct{}
+
+// awaitCatchUp reports whether the handshake waits for a transaction that its client has seen. The leader is asked only afterward. A
+// question on a stalled link would otherwise take the session away from the member that the client has tried next.
+func (a *connActor) awaitCatchUp() bool {
+	if a.catchUpTimer != nil {
+		return true
+	}
+	r := &a.core.asked
+	r.catchingUp = false
+	if !a.core.mayCatchUp() {
+		return false
+	}
+	waited := time.Duration(a.rt.Clock.MonoUs()-r.atUs) * time.Microsecond
+	if waited >= catchUpTimeout {
+		return false
+	}
+	r.catchingUp = true
+	a.catchUpTimer = a.socket.postAfter(min(max(waited/8, time.Millisecond), catchUpTimeout-waited), catchUpDue{})
+	return true
 }
 
 func (a *connActor) sessionReady(ctx actor.Context, m *messages.SessionReady) {

@@ -68,6 +68,7 @@ func (a *connActor) changeLeader(ctx actor.Context) {
 		}
 	case stage.Relink:
 		a.links = m.Links
+		a.core.leaderEpoch = m.Links.LeaderEpoch
 		a.core.wait.end()
 		a.resumeLease(ctx)
 	}

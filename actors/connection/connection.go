@@ -33,6 +33,8 @@ type Conn struct {
 	opts     stage.ConnOptions
 	auth     *auth.Registry
 	lastZxid func() messages.Zxid // the last transaction in this server's tree
+	// leaderEpoch is that of stage.Links.
+	leaderEpoch uint32
 	// admitSession tells whether a session may be opened or reattached. nil: any may.
 	admitSession func(reattached bool) bool
 	balancer     balancer // may be nil

@@ -13,6 +13,7 @@ type connectRequest struct {
 	lastZxidSeen messages.Zxid
 	atUs         int64 // when it arrived, in monotonic microseconds
 	timeout      int32 // the requested or the negotiated timeout, whichever is shorter, in milliseconds
+	catchingUp   bool  // it waits until this server has reached lastZxidSeen
 }
 
 // connect sends no answer yet: other stages open or reattach the session.
@@ -45,7 +46,7 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 		r.Timeout = keeperDefaultTimeout
 	}
 	c.asked = connectRequest{session: r.Session, lastZxidSeen: r.LastZxidSeen, atUs: nowUs, timeout: min(r.Timeout, c.opts.MaxTimeout)}
-	if !c.wait.active() && c.refuseIfBehind() { // otherwise the next leader may bring this server up to date
+	if !c.wait.active() && !c.mayCatchUp() && c.refuseIfBehind() { // otherwise this or the next leader may bring this server up to date
 		return nil
 	}
 	c.reasons = r.HasReadOnly && c.stream == nil && jute.WantsReasons(frame, &r)
@@ -59,6 +60,13 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 	})
 }
 
+// mayCatchUp reports whether a reconnecting client has seen a transaction of the current leader that this server has yet to apply. That
+// is usual even on the leader, because a follower can commit first.
+func (c *Conn) mayCatchUp() bool {
+	seen := c.asked.lastZxidSeen
+	return c.asked.session != 0 && c.leaderEpoch != 0 && seen.Epoch() == c.leaderEpoch && seen > c.lastZxid()
+}
+
 // refuseIfBehind closes the connection if its client has seen a later state than this server has, and reports whether it did.
 func (c *Conn) refuseIfBehind() bool {
 	seen, last := c.asked.lastZxidSeen, c.lastZxid()
@@ -70,9 +78,9 @@ func (c *Conn) refuseIfBehind() bool {
 	return true
 }
 
-// handshakeIsHeld reports whether the handshake waits for a limit or for a leader.
+// handshakeIsHeld reports whether the handshake waits for a limit, a transaction or a leader.
 func (c *Conn) handshakeIsHeld() bool {
-	return c.delays.handshake != nil || (c.wait.active() && c.phase == phaseWaiting)
+	return c.delays.handshake != nil || c.asked.catchingUp || (c.wait.active() && c.phase == phaseWaiting)
 }
 
 // SessionReady answers the handshake and continues with what has arrived meanwhile.

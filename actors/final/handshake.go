@@ -11,7 +11,7 @@ func (cp *completer) answerHandshake(c *connState, r *messages.Request, code mes
 	answer := stage.HandshakeAnswerOf(r)
 	ready := &messages.SessionReady{Conn: c.id, Session: r.Session, Timeout: answer.Timeout, Password: answer.Password}
 	switch {
-	case code == failover.ErrCheckAgain: // another answer follows
+	case code == failover.ErrCheckAgain, answer.Kind == stage.Unchecked && code == messages.ErrOK: // it has been discarded
 	case code != messages.ErrOK && answer.Kind == stage.OpenLocal:
 		cp.replies.send(messages.SlotRequest, &messages.SessionClosed{Session: r.Session}) // which closes the connection
 	case code != messages.ErrOK:

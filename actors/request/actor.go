@@ -56,6 +56,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	a := &requestActor{env: env, core: New(env.Password, first, passwords(env)), kept: k, codecs: custom.NewCodecGuard(env)}
 	a.core.longest, a.core.keeper = env.Options.Prep.TxnLimit(), env.Options.Keeper
 	a.core.notify = runsStagesBeforePrep(env)
+	a.core.oneStep = env.LeaderTakesReconnects
 	if o := env.Options.Throttle; o.MaxRequests > 0 {
 		a.throttle = newThrottle(a.core, o, env.Metrics)
 		a.throttle.timeout, a.throttle.log = env.Conns.Timeout, a.logLimit
@@ -147,6 +148,8 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.connectWithLimit(m)
 	case *messages.Revalidated:
 		a.core.Revalidated(m)
+	case *messages.ReconnectVerdict:
+		a.core.verdict(m)
 	case *messages.ConnClosed:
 		a.ledger.connClosed(m.Conn)
 		a.connClosed(m)
@@ -220,6 +223,7 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 	case stage.Relink:
 		a.env.Relink(m)
 		a.core.notify = runsStagesBeforePrep(a.env)
+		a.core.oneStep = a.env.LeaderTakesReconnects
 		if touches := a.core.touches(a.reported); len(touches.Sessions) > 0 && m.Role != stage.RoleLeader {
 			ctx.Send(a.env.Leader, touches)
 		}

@@ -82,3 +82,16 @@ func TestNewLeaderLearnsOfAttachedSessions(t *testing.T) {
 		}
 	}
 }
+
+// The commit processor's reply to one change of leader can arrive after the next one has begun.
+func TestLateResubmittedKeepsWritesHeld(t *testing.T) {
+	p := New(nil, 1, nil)
+	p.InEnsemble(0)
+	p.Resubmit()
+	p.Hold()
+	p.Resubmitted()
+	p.Submit([]messages.Request{{Conn: 1, Session: 7, Op: messages.OpCreate}})
+	if sent := actortest.Sent[*messages.Requests](p.Flush(), messages.SlotPrep); len(sent) != 0 {
+		t.Errorf("a write went to a leader that has ended: %+v", sent[0])
+	}
+}

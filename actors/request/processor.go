@@ -40,7 +40,9 @@ type Processor struct {
 	writes       *messages.Requests                          // for prep; nil: none
 	completed    []messages.Completion                       // outcomes known here; they follow their requests to the commit processor
 	revalidating map[messages.SessionID]*messages.Revalidate // questions to the leader that it hasn't answered, by session
-	unsent       []*messages.Revalidate                      // those that the next Flush sends
+	unsent       []any                                       // questions that the next Flush sends
+	unchecked    map[messages.ConnID]messages.RequestID      // answers that wait in the commit processor for the leader's verdict
+	oneStep      bool                                        // the leader takes a question together with its barrier
 	prep         prepState
 	out          messages.Outbox
 	passed       int64  // requests ever sent to the commit processor
@@ -68,7 +70,7 @@ func New(lookup sessionLookup, firstID messages.SessionID, password newPassword)
 	return &Processor{
 		lookup: lookup, password: password, firstID: firstID, nextID: firstID, longest: messages.MaxTxnBytes,
 		bound: map[messages.SessionID]messages.ConnID{}, closing: map[messages.SessionID]messages.ConnID{},
-		moved: map[messages.ConnID]movedSession{},
+		moved: map[messages.ConnID]movedSession{}, unchecked: map[messages.ConnID]messages.RequestID{},
 	}
 }
 
@@ -85,11 +87,14 @@ func (p *Processor) Hold() { p.prep = prepHeld }
 // must follow those.
 func (p *Processor) Resubmit() { p.writes, p.prep = nil, prepResubmitting }
 
-// Resubmitted lets writes go to the new leader.
+// Resubmitted lets writes go to the new leader, unless the next change of leader has already begun.
 func (p *Processor) Resubmitted() {
+	if p.prep != prepResubmitting {
+		return
+	}
 	p.prep = prepOpen
 	for _, id := range slices.Sorted(maps.Keys(p.revalidating)) {
-		p.unsent = append(p.unsent, p.revalidating[id])
+		p.revalidate(p.revalidating[id])
 	}
 }
 
@@ -240,14 +245,6 @@ func (p *Processor) Connect(m *messages.Connect) {
 	p.revalidate(ask)
 }
 
-// revalidate sends a question to the leader, or keeps it for the next one.
-func (p *Processor) revalidate(ask *messages.Revalidate) {
-	p.revalidating[ask.Session] = ask
-	if p.prep == prepOpen {
-		p.unsent = append(p.unsent, ask)
-	}
-}
-
 // open opens a global session. mark replaces the end of its password; see stage.SessionMark.
 func (p *Processor) open(m *messages.Connect, mark []byte) {
 	id := p.newID()
@@ -276,46 +273,12 @@ func (p *Processor) newID() messages.SessionID {
 	}
 }
 
-// Revalidated takes the tracker's answer about a session that a client wants to reattach.
-func (p *Processor) Revalidated(m *messages.Revalidated) {
-	answer := stage.HandshakeAnswer{Kind: stage.Resume, Timeout: m.Timeout}
-	if ask := p.revalidating[m.Session]; ask != nil && ask.Conn == m.Conn {
-		answer.Password = ask.Password
-		delete(p.revalidating, m.Session)
-		delete(p.moved, m.Conn) // the earlier moves precede this one
-	}
-	if p.bound[m.Session] != m.Conn {
-		return // meanwhile another connection has the session, or this one has ended
-	}
-	if !m.Valid {
-		answer.Kind = stage.Refuse
-		delete(p.bound, m.Session)
-	}
-	p.answerHandshake(m.Conn, m.Session, answer)
-}
-
-// answerHandshake sends the answer to a connect request through the pipeline, behind the session's earlier requests.
-// actors/stage/handshake.go explains why.
-func (p *Processor) answerHandshake(conn messages.ConnID, session messages.SessionID, answer stage.HandshakeAnswer) {
-	p.lastRequest++
-	r := answer.Request(conn, session, p.lastRequest)
-	p.toCommit(&r)
-	if !p.ensemble {
-		p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket})
-		if p.notify && answer.Kind == stage.Resume { // in an ensemble, the leader's session tracker sends this
-			p.notices = append(p.notices, &messages.SessionOwnership{Session: session})
-		}
-		return
-	}
-	barrier := stage.Barrier(&r)
-	p.toPrep(&barrier)
-}
-
 // ConnClosed forgets a connection. Its session lives on without one.
 func (p *Processor) ConnClosed(m *messages.ConnClosed) {
 	if p.notify && p.prep == prepOpen { // otherwise the commit processor may still resubmit writes of the connection
 		p.notices = append(p.notices, m)
 	}
+	p.discardUnchecked(m.Conn)
 	delete(p.moved, m.Conn)
 	if p.closing[m.Session] == m.Conn {
 		delete(p.closing, m.Session)

@@ -232,7 +232,7 @@ func (a *trackerActor) touches(ctx actor.Context, m *messages.Touches) {
 // The leader repeats the limit of actors/request/session_timeout.go, because a member may not have applied a new session yet.
 func (a *trackerActor) revalidate(ctx actor.Context, m *messages.Revalidate) {
 	valid := a.wheel.Alive(m.Session)
-	answer := &messages.Revalidated{Server: m.Server, Conn: m.Conn, Session: m.Session, Timeout: m.Timeout}
+	answer := &messages.Revalidated{Server: m.Server, Conn: m.Conn, Session: m.Session, Timeout: m.Timeout, Ticket: m.Ticket}
 	a.env.Tree.Peek(func(t *tree.Tree) {
 		stored, known := t.Session(m.Session)
 		if known && a.env.Role == stage.RoleLeader {

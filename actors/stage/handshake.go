@@ -23,8 +23,15 @@ import (
 // A refusal waits for the barrier too. A leader that has been replaced cannot know whether a session is alive, and the last writes of an
 // expired session must not take effect after its client has moved on.
 //
+// A learner does not wait for the validation before it requests the barrier. It queues an Unchecked answer, and sends both requests as
+// one messages.Reconnect. The leader validates the session, replicates the move, sends its verdict, and passes the barrier to prep
+// itself. The verdict replaces the kind of the waiting answer before the barrier can complete. The rules above hold unchanged: the barrier
+// still follows the change of owner, and the learner has still requested it after the client has connected. The leader's own clients, and
+// learners whose leader lacks FeatureReconnects, take the two steps one after the other.
+//
 // If the leader fails before the barrier completes, it may have been replaced before it decided, and the next leader may not know of the
-// move. The answer is then discarded, and the reconnect starts again with the validation (failover.Reconnects).
+// move. The answer is then discarded, and the reconnect starts again with the validation (failover.Reconnects). So it does if a transfer
+// interrupts the barrier, because the successor may have received the owners before the move.
 //
 // A waiting client sends nothing that would keep its session alive. Its connection is therefore closed after half the session timeout, and
 // its next attempt renews the session.
@@ -38,6 +45,7 @@ const (
 	ResumeLocal                      // continue a local session
 	OpenLocal                        // grant a new local session
 	Refuse                           // report that the session has expired
+	Unchecked                        // becomes Resume or Refuse with the leader's verdict, and is never sent without it
 )
 
 // HandshakeAnswer is a pending answer to a connect request.
@@ -53,6 +61,14 @@ func (a HandshakeAnswer) Request(conn messages.ConnID, session messages.SessionI
 		Conn: conn, Session: session, Ticket: id, Op: messages.OpReattach,
 		Body: jute.AppendInt(jute.AppendBuffer(jute.AppendInt(nil, a.Timeout), a.Password), int32(a.Kind)),
 	}
+}
+
+// KindOf returns the kind of answer for the result of a global session's validation.
+func KindOf(valid bool) HandshakeKind {
+	if valid {
+		return Resume
+	}
+	return Refuse
 }
 
 // HandshakeAnswerOf returns the answer that a request carries.

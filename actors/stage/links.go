@@ -68,6 +68,11 @@ type Links struct {
 	// Custom holds the wrappers of the custom stages. It is nil if no custom stage is configured.
 	Custom *CustomLinks
 
+	// LeaderEpoch is the epoch of the leader. It is 0 on a standalone or read-only server.
+	LeaderEpoch uint32
+	// LeaderTakesReconnects is true on a learner whose leader accepts messages.Reconnect.
+	LeaderTakesReconnects bool
+
 	// LastZxid returns the zxid of the last transaction applied to this server's tree. It is safe for concurrent use.
 	LastZxid func() messages.Zxid
 }

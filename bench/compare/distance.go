@@ -51,7 +51,7 @@ type sessionStep struct {
 // The reconnect precedes the requests, because a member that lags behind a reply would refuse the client.
 var sessionSteps = []sessionStep{
 	{name: "new session", goal: 1.2, do: (*visitor).connect},
-	{name: "reconnect", goal: 2.3, prepare: (*visitor).moveAway, do: (*visitor).connect},
+	{name: "reconnect", goal: 1.2, prepare: (*visitor).moveAway, do: (*visitor).connect},
 	{name: "write", goal: 1.2, do: func(v *visitor) error { return v.set(-1, wire.CodeOK) }},
 	{name: "rejected write", goal: 1.2, do: func(v *visitor) error { return v.set(math.MaxInt32, int32(messages.ErrBadVersion)) }},
 	{name: "sync", goal: 1.2, do: func(v *visitor) error { return v.Sync(v.path(), v.cfg.ReplyTimeout) }},

@@ -52,12 +52,13 @@ func TestLeaderKillWithALongRoundTrip(t *testing.T) {
 func TestGoalsWithARoundTrip(t *testing.T) {
 	c := &Comparison{Subjects: []string{"ZooKeeper", "Troupe"}, Ensemble: 3, RoundTripMS: 20}
 	for _, subject := range c.Subjects {
-		for _, measure := range []string{atFollower + "write", atFollower + "reconnect", measureSets} {
+		for _, measure := range []string{atFollower + "write", measureSets} {
 			c.Samples = append(c.Samples, Sample{Measure: measure, Subject: subject, Round: 1, Value: 42})
 		}
+		c.Samples = append(c.Samples, Sample{Measure: atFollower + "reconnect", Subject: subject, Round: 1, Value: 22})
 	}
 	want := [][]string{
-		{atFollower + "reconnect", "round trips", "2.10", "<= 2.3", "reached"},
+		{atFollower + "reconnect", "round trips", "1.10", "<= 1.2", "reached"},
 		{atFollower + "write", "round trips", "2.10", "<= 1.2", "missed"},
 	}
 	if got := c.GoalRows()[1:]; !slices.EqualFunc(got, want, slices.Equal) {

@@ -17,7 +17,7 @@ const requestBacklogLimit = 4 << 20
 // requests can be many times larger once it is encoded. Until then, the requests share one copy of the identities.
 func (l *Stream) Put(msg any) error {
 	switch msg.(type) {
-	case *messages.Requests, *messages.Revalidate:
+	case *messages.Requests, *messages.Revalidate, *messages.Reconnect:
 		if len(l.later) > 0 || l.congested() {
 			l.later = append(l.later, msg)
 			return nil

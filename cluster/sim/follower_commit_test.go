@@ -63,6 +63,7 @@ func TestFollowerCommitSavesARoundTrip(t *testing.T) {
 				e.takes("a sync succeeds", c.trips, conn.sync().succeeded)
 				e.takes("a linearizable read succeeds", c.trips, conn.get("/n").succeeded)
 				e.takes("a session is granted", c.trips, e.connect(e.follower, nil, nil).usable)
+				e.takes("a session is continued", c.trips, e.connect(e.follower, e.residents[e.third], nil).usable)
 				e.takes("the observer's write succeeds", 2, e.residents[e.observer].set("/n", "").succeeded)
 			}, c.tune, func(p *plan) { p.linearizable = true })
 		})

@@ -49,6 +49,26 @@ var heldWrites = []heldWrite{
 	}},
 }
 
+// heldReconnects take the place of the write. The session leaves the third voter, whose earlier connection stays open.
+var heldReconnects = []heldWrite{
+	{"reconnect", func(r *heldRun) {
+		r.writer = r.residents[r.third]
+		r.reconnect(r.follower)
+	}},
+	{"set+reconnect", func(r *heldRun) {
+		r.writer = r.residents[r.third]
+		r.send(r.writer.set("/n", "held"))
+		r.reconnect(r.follower)
+	}},
+	{"answered+reconnect", func(r *heldRun) {
+		r.writer = r.residents[r.third]
+		write := r.writer.set("/n", "held")
+		r.send(write)
+		r.within(2*roundTrip, write.ended)
+		r.reconnect(r.follower)
+	}},
+}
+
 func (r *heldRun) send(calls ...*sceneCall) { r.calls = append(r.calls, calls...) }
 
 // obstacle stops a write at one member. It is the type of a message on the member's link to the leader, or one of the constants.
@@ -66,9 +86,9 @@ type obstacles [3]obstacle
 
 func (o obstacles) String() string { return fmt.Sprintf("%s,%s,%s", o[0], o[1], o[2]) }
 
-// allObstacles returns each combination of one obstacle at each follower. The leader's own fsync matters only while the followers cannot
+// writeObstacles returns each combination of one obstacle at each follower. The leader's own fsync matters only while the followers cannot
 // commit without it.
-func allObstacles() (all []obstacles) {
+func writeObstacles() (all []obstacles) {
 	for _, follower := range []obstacle{noObstacle, "Propose", heldFsync, "Offer", "Ack", "Commit"} {
 		for _, third := range []obstacle{noObstacle, "Propose", heldFsync, "Offer", "Ack", "Commit", fullDisk, memberDown} {
 			all = append(all, obstacles{follower, third, noObstacle})
@@ -76,6 +96,17 @@ func allObstacles() (all []obstacles) {
 	}
 	return append(all, obstacles{"Requests", noObstacle, noObstacle}, obstacles{noObstacle, noObstacle, heldFsync},
 		obstacles{noObstacle, "Propose", heldFsync}, obstacles{"Ack", "Propose", heldFsync})
+}
+
+// reconnectObstacles stops a reconnect at each of its messages, and the earlier write at those that decide what the reconnect must see.
+func reconnectObstacles() (all []obstacles) {
+	for _, follower := range []obstacle{"Reconnect", "SessionMoves", "ReconnectVerdict", "RemoteCompletions", "Propose"} {
+		for _, third := range []obstacle{noObstacle, "SessionMoves", "Requests", "Ack"} {
+			all = append(all, obstacles{follower, third, noObstacle})
+		}
+	}
+	return append(all, obstacles{noObstacle, "SessionMoves", noObstacle}, obstacles{noObstacle, "Requests", noObstacle},
+		obstacles{heldFsync, "Ack", noObstacle})
 }
 
 func (r *heldRun) obstruct(s *server, o obstacle) {

@@ -53,8 +53,9 @@ func (s heldScenario) String() string {
 func parseHeldScenario(t *testing.T, name string) (s heldScenario) {
 	t.Helper()
 	if parts := strings.Split(name, "/"); len(parts) == 5 {
-		s.write = heldWrites[max(slices.IndexFunc(heldWrites, func(w heldWrite) bool { return w.name == parts[0] }), 0)]
-		s.obstacles = allObstacles()[max(slices.IndexFunc(allObstacles(), func(o obstacles) bool { return o.String() == parts[1] }), 0)]
+		writes, all := slices.Concat(heldWrites, heldReconnects), slices.Concat(writeObstacles(), reconnectObstacles())
+		s.write = writes[max(slices.IndexFunc(writes, func(w heldWrite) bool { return w.name == parts[0] }), 0)]
+		s.obstacles = all[max(slices.IndexFunc(all, func(o obstacles) bool { return o.String() == parts[1] }), 0)]
 		for _, word := range strings.Split(parts[2], ",") {
 			if i := slices.IndexFunc(heldActions(), func(a heldAction) bool { return a.String() == word }); i >= 0 {
 				s.actions = append(s.actions, heldActions()[i])
@@ -88,19 +89,19 @@ func gaps(first, second heldAction) []string {
 }
 
 // heldScenarios returns each single action with each write and both endings, and each ordered pair with one write and one ending.
-func heldScenarios(seed uint64) (all []heldScenario) {
+func heldScenarios(seed uint64, writes []heldWrite, stops []obstacles) (all []heldScenario) {
 	add := func(s heldScenario, drawn bool) {
 		r := rand.New(rand.NewPCG(hashOf(s.String()), seed))
 		s.seed = r.Uint64N(1000)
 		if drawn {
-			s.write = pick(r, heldWrites...)
+			s.write = pick(r, writes...)
 			s.lost = r.IntN(2) == 0
 		}
 		all = append(all, s)
 	}
-	for _, o := range allObstacles() {
+	for _, o := range stops {
 		for _, first := range heldActions() {
-			for _, w := range heldWrites {
+			for _, w := range writes {
 				add(heldScenario{write: w, obstacles: o, actions: []heldAction{first}}, false)
 				add(heldScenario{write: w, obstacles: o, actions: []heldAction{first}, lost: true}, false)
 			}
@@ -253,9 +254,9 @@ func playAll(t *testing.T, scenarios []heldScenario) {
 	workers.Wait()
 }
 
-// TestHeldMessages stops a write at each of its messages and fsyncs in a distant ensemble with followerCommit, and meanwhile tries each
-// action and each ordered pair of actions. It judges the clients' history, the backups and the logs, and requires writes to resume. This
-// runs all scenarios:
+// TestHeldMessages stops a write or a reconnect at each of its messages and fsyncs in a distant ensemble, and meanwhile tries each action
+// and each ordered pair of actions. It judges the clients' history, the backups and the logs, and requires writes to resume. This runs all
+// scenarios:
 //
 //	go test ./cluster/sim -run 'TestHeldMessages$' -held.shares 1 -timeout 0 -v
 func TestHeldMessages(t *testing.T) {
@@ -270,7 +271,8 @@ func TestHeldMessages(t *testing.T) {
 	}
 	only := regexp.MustCompile(*heldPattern)
 	var selected []heldScenario
-	for _, s := range heldScenarios(*heldSeed) {
+	all := slices.Concat(heldScenarios(*heldSeed, heldWrites, writeObstacles()), heldScenarios(*heldSeed, heldReconnects, reconnectObstacles()))
+	for _, s := range all {
 		if name := s.String(); spread(hashOf(name))%*heldShares == *heldShare%*heldShares && only.MatchString(name) {
 			selected = append(selected, s)
 		}

@@ -94,6 +94,9 @@ func rejectImmediately(a *recorder, ctx actor.Context) bool {
 
 func reattachImmediately(a *recorder, ctx actor.Context) bool {
 	m, ok := ctx.Message().(*messages.Revalidated)
+	if v, isVerdict := ctx.Message().(*messages.ReconnectVerdict); isVerdict {
+		m, ok = &messages.Revalidated{Conn: v.Conn, Session: v.Session, Timeout: v.Timeout, Valid: v.Valid}, true
+	}
 	if !ok || a.kind != stage.NameRequest || !m.Valid {
 		return false
 	}

@@ -194,6 +194,7 @@ func describe(msg any) string {
 	case *messages.Deliveries:
 		return name + deliveries(m.Items)
 	case *messages.Connect, *messages.SessionReady, *messages.SessionRefused, *messages.Revalidate, *messages.Revalidated,
+		*messages.Reconnect, *messages.ReconnectVerdict,
 		*messages.CloseConn, *messages.Completions, *messages.RemoteCompletions, *messages.SyncRequests,
 		*messages.LearnerInfo, *messages.LeaderInfo, *messages.EpochAck, *messages.NewLeader, *messages.NewLeaderAck, *messages.UpToDate,
 		*messages.Truncate, *messages.Truncated, *messages.SnapBegin, *messages.Elected, *messages.SessionOwnership, *messages.SessionClosed:

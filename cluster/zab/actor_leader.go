@@ -351,10 +351,23 @@ func (a *leaderActor) revalidated(ctx actor.Context, m *messages.Revalidated) {
 		ctx.Send(a.links.Request, m)
 		return
 	}
-	m.After = a.core.committed
-	if handler := a.handlers[m.Server]; handler != nil {
+	switch handler := a.handlers[m.Server]; {
+	case handler == nil:
+	case m.Ticket != 0:
+		ctx.Send(handler, &messages.ReconnectVerdict{Ticket: m.Ticket, Conn: m.Conn, Session: m.Session, Timeout: m.Timeout, Valid: m.Valid})
+		a.startBarrier(ctx, m)
+	default:
+		m.After = a.core.committed
 		ctx.Send(handler, m)
 	}
+}
+
+// startBarrier sends the barrier of a learner's Reconnect to prep. The session tracker has already sent the change of owner there.
+func (a *leaderActor) startBarrier(ctx actor.Context, m *messages.Revalidated) {
+	answer := stage.HandshakeAnswer{Kind: stage.KindOf(m.Valid)}.Request(m.Conn, m.Session, m.Ticket)
+	barrier := stage.Barrier(&answer)
+	barrier.Origin = m.Server
+	ctx.Send(a.links.Writes, &messages.Requests{Items: []messages.Request{barrier}, Sent: a.nowUs})
 }
 
 // ready begins to serve: what was held back for the pipeline goes out.

@@ -28,6 +28,8 @@ type (
 		Epoch      uint32
 		State      *persistence.Recovered
 		Link       *actor.PID
+		// Reconnects is true if the leader accepts messages.Reconnect.
+		Reconnects bool
 		// Committed is the change of members in its history that the leader was not sure of; Version 0: there is none.
 		Committed messages.Membership
 		// Lagging is true if the data is already too old to serve. LearnerLags reports when that changes.
@@ -91,6 +93,7 @@ type learnerActor struct {
 	digests         learnerDigests
 	featuresSent    bool // false while following ZooKeeper
 	leaderSupported bool // according to the leader's latest list of features
+	reconnects      bool // the leader accepts Reconnect
 	standalone      learnerStandalone
 
 	epochBegun uint32 // of ZooKeeper's next leader, until it is durable; 0: none
@@ -146,7 +149,7 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 	}
 	switch m := ctx.Message().(type) {
 	case *messages.Propose, *messages.Offer, *messages.Commit, *messages.Inform, *messages.RemoteCompletions, *messages.Revalidated,
-		*messages.TransferLeadership:
+		*messages.ReconnectVerdict, *messages.TransferLeadership:
 		a.heard = a.env.now()
 		a.broadcast(ctx, m)
 	case *messages.Ping:

@@ -54,6 +54,9 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 		ctx.Send(a.links.Commit, &messages.Completions{Items: mergeCarriers(m.Items)})
 	case *messages.Revalidated, stage.SessionsMoved:
 		ctx.Send(a.links.Request, m)
+	case *messages.ReconnectVerdict:
+		ctx.Send(a.links.Request, m)
+		ctx.Send(a.links.Commit, m)
 	case *messages.TransferLeadership:
 		err = a.leadershipTransferred(ctx, m)
 	case zookeeper.EpochBegun:

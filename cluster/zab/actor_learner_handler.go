@@ -68,7 +68,7 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		a.adopt(ctx)
-	case *messages.Ack, *messages.Pong, *messages.Requests, *messages.Touches, *messages.Revalidate:
+	case *messages.Ack, *messages.Pong, *messages.Requests, *messages.Touches, *messages.Revalidate, *messages.Reconnect:
 		a.fromLearner(ctx, m)
 	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, syncPlanned, wantSlot:
 		a.toLeader(ctx, a.named(m))
@@ -79,7 +79,7 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case *messages.NewLeaderAck, *messages.Truncated, *messages.SnapCredit:
 		a.syncProgress(ctx, m)
 	case link.Packed, *messages.Offer, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
-		*messages.DigestQuery:
+		*messages.DigestQuery, *messages.ReconnectVerdict:
 		a.broadcast(ctx, m)
 	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest, featureList, movesForLearner, faultShared:
 		ctx.Send(a.link, forLink(m))
@@ -136,7 +136,7 @@ func (a *learnerHandlerActor) syncProgress(ctx actor.Context, msg any) {
 func forLink(msg any) any {
 	switch m := msg.(type) {
 	case featureList:
-		return &messages.MemberFeatures{Own: leaderAccepts | messages.FeatureMemberLists, Entries: m}
+		return &messages.MemberFeatures{Own: leaderAccepts | messages.FeatureMemberLists | messages.FeatureReconnects, Entries: m}
 	case movesForLearner:
 		return m.SessionMoves
 	case faultShared:
@@ -198,6 +198,9 @@ func (a *learnerHandlerActor) fromLearner(ctx actor.Context, msg any) {
 	case *messages.Revalidate:
 		m.Server = a.server
 		ctx.Send(a.leader, m)
+	case *messages.Reconnect:
+		ctx.Send(a.leader,
+			&messages.Revalidate{Server: a.server, Conn: m.Conn, Session: m.Session, Timeout: m.Timeout, Password: m.Password, Ticket: m.Ticket})
 	}
 }
 

@@ -52,6 +52,7 @@ func (a *learnerActor) leaderFeatures(ctx actor.Context, m *messages.MemberFeatu
 		return messages.UnsupportedRelease(a.leader, "")
 	}
 	a.leaderSupported = supported(roster.Features(m.Entries).Of(a.leader))
+	a.reconnects = m.Own&messages.FeatureReconnects != 0
 	if own := a.start.Features; !a.featuresSent {
 		a.featuresSent = true
 		ctx.Send(a.link, &own)

@@ -259,7 +259,7 @@ func (a *learnerActor) active(ctx actor.Context, m *messages.UpToDate) {
 	}
 	ctx.Send(a.peer, &LearnerActive{
 		Generation: a.generation, Epoch: m.Epoch, State: state, Link: a.link, Committed: a.proposed, Lagging: a.age.lagging,
-		Unapplied: a.start.Unapplied,
+		Unapplied: a.start.Unapplied, Reconnects: a.reconnects,
 	})
 	a.start.Unapplied = nil
 }

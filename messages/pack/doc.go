@@ -46,7 +46,8 @@
 //
 //	151 RosterUpdate      152 RosterAck         153 DigestQuery        154 TreeDigest
 //	155 DigestMismatch    156 MemberFeatures    157 SessionMoves       158 TokenProof
-//	159 DiskWait          160 Offer             161 MemberList
+//	159 DiskWait          160 Offer             161 MemberList         162 Reconnect
+//	163 ReconnectVerdict
 //
 //	200 Call              201 CallPart          202 CallCredit
 //

@@ -115,6 +115,8 @@ var registered = []struct {
 	{159, messages.DiskWait{}},
 	{160, messages.Offer{}},
 	{161, messages.MemberList{}},
+	{162, messages.Reconnect{}},
+	{163, messages.ReconnectVerdict{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

@@ -11,7 +11,7 @@ import (
 // so no client receives it.
 const ErrOutcomeLost messages.ErrCode = math.MinInt32
 
-// ErrCheckAgain is the outcome of an answer to a reconnect that a failed leader has decided. The final stage discards such an answer.
+// ErrCheckAgain is the outcome of an answer to a reconnect that must be decided again, or has no client. The final stage discards it.
 const ErrCheckAgain messages.ErrCode = math.MinInt32 + 1
 
 // Reconnects lists the reconnects that have ended with ErrCheckAgain. The request processor presents them to the new leader.

@@ -214,7 +214,7 @@ func (r *role) learnerActive(e *zab.LearnerActive, next func(establishedRole)) {
 				r.leave(because(reasonOtherRole))
 				return
 			}
-			next(establishedRole{epoch: e.Epoch, links: stage.Links{Leader: e.Link, Writes: e.Link}})
+			next(establishedRole{epoch: e.Epoch, links: stage.Links{Leader: e.Link, Writes: e.Link, LeaderTakesReconnects: e.Reconnects}})
 		},
 	)
 }
