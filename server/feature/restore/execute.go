@@ -94,6 +94,11 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	if err != nil {
 		return nil, unchanged(err)
 	}
+	if q.DryRun { // a restore itself waits for the answered writes when it saves the present state
+		if err := s.backups.CatchUp(ctx); err != nil {
+			return nil, problem(http.StatusServiceUnavailable, unchanged(err))
+		}
+	}
 	view := s.env.View()
 	if view == nil {
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))

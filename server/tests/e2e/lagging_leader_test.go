@@ -107,6 +107,18 @@ func TestLaggingLeaderRestoresAnAnsweredWrite(t *testing.T) {
 	}
 }
 
+func TestLaggingLeaderPreviewsAnAnsweredWrite(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	l := startLaggingLeader(t, superDigest)
+	follower := l.Follower()
+	backup := getAsSuper(follower, "/backup").Body
+	l.createAhead(t, follower.Connect(), "/answered")
+	if r := post(follower, "/restore?dry_run", backup); r.Status != http.StatusOK || !strings.Contains(r.Body, "/answered") {
+		t.Errorf("the dry run omits the node: %d %s", r.Status, r.Body)
+	}
+}
+
 func TestLaggingLeaderIsNotBehindInLogInfo(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()

@@ -47,7 +47,6 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 		t.Fatal(err)
 	}
 	create("/mistake", client.Persistent)
-	e.Leader().Connect() // a follower may reply before the leader has applied a write, and the dry run reads the leader's tree
 
 	r := post(e.Members[1], "/restore?dry_run", backup)
 	var plan restore.Report
