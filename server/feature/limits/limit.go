@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	format           = 1   // of the stored table
-	maxLimits        = 200 // every request is compared with each limit
+	format           = 1 // of the stored table
+	maxLimits        = 200
 	maxSelectorBytes = 1024
 	maxTableBytes    = 512 << 10
 	minRate, maxRate = 0.01, 1e9

@@ -56,7 +56,7 @@ type waiter struct {
 type limiter struct {
 	clock   engine.Clock
 	exempt  func(ids []messages.Identity) bool
-	rules   atomic.Pointer[[]*rule] // blocks come first, so a blocked request uses no tokens
+	index   atomic.Pointer[ruleIndex] // blocks come first, so a blocked request uses no tokens
 	delayed atomic.Int64
 
 	mu sync.Mutex
@@ -73,8 +73,8 @@ func newRule(l limit) *rule {
 }
 
 func (l *limiter) current() []*rule {
-	if rules := l.rules.Load(); rules != nil {
-		return *rules
+	if index := l.index.Load(); index != nil {
+		return index.rules
 	}
 	return nil
 }
@@ -96,8 +96,7 @@ func (l *limiter) set(limits []limit) {
 			rates = append(rates, r)
 		}
 	}
-	rules := slices.Concat(blocks, rates)
-	l.rules.Store(&rules)
+	l.index.Store(newRuleIndex(slices.Concat(blocks, rates)))
 	for _, r := range old {
 		r.requests.dismiss()
 		r.sessions.dismiss()
@@ -106,20 +105,13 @@ func (l *limiter) set(limits []limit) {
 
 // admit is a connection.Limiter.
 func (l *limiter) admit(ids []messages.Identity, op messages.OpCode, body []byte, wake func(granted bool)) *connection.Delay {
-	rules, r := l.rules.Load(), request{ids: ids, op: op, body: body}
-	var needs []need
-	for _, rule := range *rules {
-		if cost := r.cost(rule); cost > 0 && op == messages.OpCreateSession {
-			needs = append(needs, need{&rule.sessions, float64(cost)})
-		} else if cost > 0 {
-			needs = append(needs, need{&rule.requests, float64(cost)})
-		}
-	}
+	index := l.index.Load()
+	needs := index.needs(ids, op, body)
 	if len(needs) == 0 || l.exempt(ids) {
 		return nil
 	}
 	l.mu.Lock()
-	if l.rules.Load() != rules { // no turn would ever come in the lane of a removed block
+	if l.index.Load() != index { // no turn would ever come in the lane of a removed block
 		l.mu.Unlock()
 		return l.admit(ids, op, body, wake)
 	}

@@ -25,6 +25,20 @@ func ruleFor(t *testing.T, s selector) *rule {
 	return newRule(limit{Setting: Setting{selector: s, Rate: 1}})
 }
 
+type request struct {
+	ids  []messages.Identity
+	op   messages.OpCode
+	body []byte
+}
+
+// cost returns how many operations of the request a rule selects if it is the only one.
+func (r *request) cost(only *rule) int {
+	if needs := newRuleIndex([]*rule{only}).needs(r.ids, r.op, r.body); len(needs) > 0 {
+		return int(needs[0].cost)
+	}
+	return 0
+}
+
 func pathBody(path string) []byte { return append(jute.AppendString(nil, path), 0, 0, 0, 0, 0) }
 
 func reads(paths ...string) []byte {

@@ -1,84 +1,141 @@
 package limits
 
 import (
+	"cmp"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // noUserName is how lists of clients show a digest login without a user name.
 const noUserName = "(no user name)"
 
-// request is a request that is being compared with the limits.
-type request struct {
-	ids  []messages.Identity
-	op   messages.OpCode
-	body []byte
-
-	address netip.Addr
+// ruleIndex finds the rules that select a request: by user, then by address, then by path. The work depends on the client's identities and
+// the request's operations, but not on the rules that select other requests. An index is immutable.
+type ruleIndex struct {
+	rules    []*rule // in the order in which a request passes them
+	anyUser  addressIndex
+	byUser   map[userKey]*addressIndex
+	nameless bool // a rule selects a login without a user name
 }
 
-// cost returns how many operations of the request a rule selects. A malformed request counts as far as it can be decoded.
-func (r *request) cost(rule *rule) int {
-	if (rule.Address != "" && !rule.block.Contains(r.peer())) || (rule.User != "" && !r.hasUser(rule.User)) {
-		return 0
+// userKey is a name with a scheme, or with an empty scheme if any may match.
+type userKey struct{ scheme, name string }
+
+// addressIndex holds the rules that have the same user.
+type addressIndex struct {
+	anyAddress *pathIndex // nil if there are no such rules
+	byBlock    map[netip.Prefix]*pathIndex
+	lengths    []int // the distinct prefix lengths of the blocks
+}
+
+func newRuleIndex(rules []*rule) *ruleIndex {
+	x := &ruleIndex{rules: rules, byUser: map[userKey]*addressIndex{}}
+	for position, r := range rules {
+		x.ofUser(r.User).ofBlock(r.block).add(r.Path, position)
 	}
-	multi := r.op == messages.OpMulti || r.op == messages.OpMultiRead
-	login := r.op == messages.OpCreateSession || r.op == messages.OpAuth
-	everywhere := rule.Path == "" || (rule.Path == messages.RootPath && !login)
-	if everywhere && !multi {
-		return 1
+	return x
+}
+
+// ofUser returns the index for the user of a selector, and creates it if necessary.
+func (x *ruleIndex) ofUser(user string) *addressIndex {
+	if user == "" {
+		return &x.anyUser
 	}
-	n := 0
-	d := jute.NewDecoder(r.body)
-	for t := range jute.Targets(&d, r.op) {
-		if everywhere || touches(t, rule.Path) {
-			n++
+	a := x.byUser[userKey{name: user}]
+	if a == nil {
+		a = &addressIndex{}
+		x.byUser[userKey{name: user}] = a
+		if scheme, name, ok := strings.Cut(user, ":"); ok && scheme != "" { // the colon may also be part of a name
+			x.byUser[userKey{scheme, name}] = a
+		}
+		x.nameless = x.nameless || strings.HasSuffix(user, noUserName)
+	}
+	return a
+}
+
+// ofBlock returns the index for a block, and creates it if necessary. The zero block stands for all addresses.
+func (a *addressIndex) ofBlock(block netip.Prefix) *pathIndex {
+	if !block.IsValid() {
+		a.anyAddress = cmp.Or(a.anyAddress, &pathIndex{})
+		return a.anyAddress
+	}
+	if a.byBlock == nil {
+		a.byBlock = map[netip.Prefix]*pathIndex{}
+	}
+	if !slices.Contains(a.lengths, block.Bits()) {
+		a.lengths = append(a.lengths, block.Bits())
+	}
+	a.byBlock[block] = cmp.Or(a.byBlock[block], &pathIndex{})
+	return a.byBlock[block]
+}
+
+// needs returns the cost of a request for each rule that selects it, in the order of the rules.
+func (x *ruleIndex) needs(ids []messages.Identity, op messages.OpCode, body []byte) (needs []need) {
+	selected := x.appendSelected(make([]*pathIndex, 0, 4), ids)
+	for _, c := range costsOf(selected, op, body) {
+		lane := &x.rules[c.position].requests
+		if op == messages.OpCreateSession {
+			lane = &x.rules[c.position].sessions
+		}
+		needs = append(needs, need{lane, float64(c.operations)})
+	}
+	return needs
+}
+
+// appendSelected appends the indexes whose user and address select a client, each once.
+func (x *ruleIndex) appendSelected(list []*pathIndex, ids []messages.Identity) []*pathIndex {
+	list = x.anyUser.appendSelected(list, ids)
+	if len(x.byUser) == 0 {
+		return list
+	}
+	for _, id := range ids {
+		if id.Scheme == messages.SchemeIP {
+			continue
+		}
+		names := []string{auth.UserName(id)}
+		if x.nameless { // only then, because ReportedName computes a hash
+			names = append(names, auth.ReportedName(id))
+		}
+		for _, name := range names {
+			list = x.byUser[userKey{name: name}].appendSelected(list, ids)
+			list = x.byUser[userKey{id.Scheme, name}].appendSelected(list, ids)
 		}
 	}
-	switch {
-	case everywhere:
-		return max(n, 1)
-	case multi:
-		return n
-	}
-	return min(n, 1)
+	return list
 }
 
-// touches reports whether an operation counts for a subtree.
-func touches(t jute.Target, root string) bool {
-	switch {
-	case t.Op == messages.OpRemoveRecursive: // regardless of its limit on the number of nodes
-		t.Reach = jute.ReachSubtree
-	case t.Reach == jute.ReachSequential, t.Op == messages.OpChildrenPage: // a limit must not delay siblings, or the console at the parent
-		t.Reach = jute.ReachNode
-	case t.Reach == jute.ReachPrefix:
-		t.Path = strings.TrimSpace(t.Path)
+// appendSelected appends the indexes that select a client's address, which is its first identity. a may be nil.
+func (a *addressIndex) appendSelected(list []*pathIndex, ids []messages.Identity) []*pathIndex {
+	if a == nil {
+		return list
 	}
-	return t.Touches(root)
-}
-
-// peer returns the client's address, which is its first identity.
-func (r *request) peer() netip.Addr {
-	if !r.address.IsValid() && len(r.ids) > 0 {
-		r.address, _ = netip.ParseAddr(r.ids[0].ID) // no block contains the zero address
+	list = appendOnce(list, a.anyAddress)
+	if len(a.lengths) == 0 || len(ids) == 0 {
+		return list
 	}
-	return r.address
-}
-
-func (r *request) hasUser(user string) bool {
-	for _, id := range r.ids {
-		name := auth.UserName(id)
-		if strings.HasSuffix(user, noUserName) { // only then, because ReportedName computes a hash
-			name = auth.ReportedName(id)
-		}
-		rest, hasScheme := strings.CutPrefix(user, id.Scheme)
-		if id.Scheme != messages.SchemeIP && (user == name || hasScheme && strings.HasPrefix(rest, ":") && rest[1:] == name) {
-			return true
+	address, _ := netip.ParseAddr(ids[0].ID) // no block contains the zero address
+	for _, bits := range a.lengths {
+		if bits <= address.BitLen() {
+			block, _ := address.Prefix(bits)
+			list = appendOnce(list, a.byBlock[block])
 		}
 	}
-	return false
+	return list
+}
+
+func appendOnce(list []*pathIndex, p *pathIndex) []*pathIndex {
+	if p == nil || slices.Contains(list, p) {
+		return list
+	}
+	return append(list, p)
+}
+
+// hasUser reports whether the user of a selector selects one of the identities.
+func hasUser(ids []messages.Identity, user string) bool {
+	r := newRule(limit{Setting: Setting{selector: selector{User: user}}})
+	return len(newRuleIndex([]*rule{r}).appendSelected(nil, ids)) > 0
 }

@@ -108,7 +108,7 @@ func (s *store) selectsAdmin(of selector) bool {
 	name := strings.TrimPrefix(of.User, auth.SchemeSASL+":")
 	sasl := s.env.Auth.SASL()
 	return s.isAdmin([]messages.Identity{{Scheme: messages.SchemeIP, ID: of.Address}, {Scheme: auth.SchemeSASL, ID: name}}) ||
-		of.User != "" && ((&request{ids: s.admins}).hasUser(of.User) || sasl != nil && slices.Contains(sasl.Supers, name))
+		(of.User != "" && (hasUser(s.admins, of.User) || (sasl != nil && slices.Contains(sasl.Supers, name))))
 }
 
 // report lists the limits, after waiting for the reachable members to apply those as of a zxid.
