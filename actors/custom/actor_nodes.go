@@ -85,8 +85,9 @@ func (e *Env) viewAt(item *Item, zxid messages.Zxid) View {
 // EndBatch makes this write the last one of its batch at BeforeProposal. The stage must still release the later items, but need not check
 // them: the server ignores the results, and validates those writes again in a later batch, when the outcome of this write is certain.
 //
-// Call EndBatch for a write that changes how the stage treats later writes, such as a write to the stage's own configuration. The
-// stage may receive this write and the earlier ones again. EndBatch has no effect at the other hook points.
+// Call EndBatch for a write that changes how the stage treats later writes, such as a write to the stage's own configuration, or
+// after much work, so that other sessions get their turn. The stage may receive this write and the earlier ones again. EndBatch has no
+// effect at the other hook points.
 func (i *Item) EndBatch() {
 	i.calls.expect(i.pending != nil, "Item.EndBatch has an effect only at BeforeProposal")
 	i.endsBatch = true

@@ -1,6 +1,7 @@
 package prep
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,14 +14,17 @@ import (
 
 // speculatingActor drives a Processor whose transactions are passed to custom stages before they are proposed. Validating a batch and
 // waiting for the custom stages to accept it is called a speculation; see speculation.go. Messages that arrive during a speculation are
-// handled afterward, in order.
+// handled afterward, in order. Requests then wait in the backlog.
 type speculatingActor struct {
 	*prepActor
 	starting   bool  // true until stage.Spawned arrives
 	waiting    []any // messages that arrived during a speculation
-	round      int   // sequence number of the current speculation
-	unanswered int   // transactions of the current speculation that the stages have not answered yet
+	backlog    backlog
+	round      int // sequence number of the current speculation
+	unanswered int // transactions of the current speculation that the stages have not answered yet
 	items      []messages.Request
+	beganMs    int64 // the time of the transactions for items
+	beganUs    int64 // the same moment on the monotonic clock
 	requestOf  []int // for each transaction, the index of its request in items
 	rejected   map[int]stage.ValidationItem
 	savepoint  savepoint
@@ -57,95 +61,72 @@ func (a *speculatingActor) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// step handles waiting messages until the next speculation starts.
+// step handles waiting messages and requests until a speculation has to wait for the stages. The messages come first, so that the backlog
+// has the requests of all sessions. Only a leadership transfer waits for the requests before it.
 func (a *speculatingActor) step(ctx actor.Context) {
-	for !a.starting && a.unanswered == 0 && len(a.waiting) > 0 {
-		msg := a.waiting[0]
-		a.waiting = a.waiting[1:]
-		switch m := msg.(type) {
-		case *messages.Requests:
-			if a.postpones() {
-				a.postponed = append(a.postponed, m)
-				continue
-			}
-			a.begin(ctx, m)
-		case stage.ReleasePrep:
-			a.held = false
-			a.endSessions()
-			a.flush(ctx)
-			a.requeuePostponed()
-		case *messages.Applied:
-			a.applied(m)
-			a.readmit()
-			a.flush(ctx)
-			a.requeuePostponed()
+	for !a.starting && a.unanswered == 0 {
+		ready := !a.backlog.empty() && !a.postpones()
+		switch {
+		case ready && (len(a.waiting) == 0 || a.waiting[0] == stage.HoldPrep{}):
+			a.begin(ctx)
+		case len(a.waiting) > 0:
+			msg := a.waiting[0]
+			a.waiting = a.waiting[1:]
+			a.take(ctx, msg)
 		default:
-			a.handle(ctx, msg)
-			a.flush(ctx) // a reconfiguration that this server requests must not wait for the next client write
+			a.waiting = nil
+			return
 		}
 	}
-	if len(a.waiting) == 0 {
-		a.waiting = nil
-	}
 }
 
-// requeuePostponed moves the postponed batches to the front of the waiting messages once they no longer have to wait.
-func (a *speculatingActor) requeuePostponed() {
-	if len(a.postponed) == 0 || a.postpones() {
-		return
-	}
-	a.waiting, a.postponed = append(a.postponed, a.waiting...), nil
-}
-
-// begin validates a batch speculatively, together with the batches that directly follow it.
-func (a *speculatingActor) begin(ctx actor.Context, m *messages.Requests) {
-	a.items = nil
-	a.add(m)
-	for len(a.waiting) > 0 && len(a.items) < a.window {
-		more, ok := a.waiting[0].(*messages.Requests)
-		if !ok {
-			break
+// take handles a message between two speculations.
+func (a *speculatingActor) take(ctx actor.Context, msg any) {
+	switch m := msg.(type) {
+	case *messages.Requests:
+		a.add(m)
+	case *messages.SessionOwnership:
+		if !a.backlog.follow(m) {
+			a.moveSession(m)
 		}
-		a.waiting = a.waiting[1:]
-		a.add(more)
+	default:
+		a.handle(ctx, msg)
+		a.flush(ctx) // a reconfiguration that this server requests must not wait for the next client write
 	}
-	if len(a.items) == a.window {
-		a.window = min(2*a.window, maxSpeculation)
-	}
-	a.changes = a.core.Outstanding()
-	a.flush(ctx)
-	a.speculate(ctx)
 }
 
-// add appends as many requests to the speculation as the window allows. The others wait for the next speculation.
+// add appends requests to the backlog.
 func (a *speculatingActor) add(m *messages.Requests) {
-	if n := a.window - len(a.items); n < len(m.Items) {
-		a.requeue(&messages.Requests{Items: m.Items[n:], Sent: m.Sent})
-		m = &messages.Requests{Items: m.Items[:n], Sent: m.Sent}
-	}
-	a.queued(m)
+	a.env.Metrics.PrepQueue.Observe(int64(len(m.Items)), 1)
 	for _, r := range m.Items {
 		if r.Ticket == 0 && r.Received == 0 { // the server's own requests have no id, so the stages recognize them by a unique time
 			a.stampedUs = max(a.stampedUs+1, a.env.Clock.MonoUs())
 			r.Received = a.stampedUs
 		}
-		a.items = append(a.items, r)
+		a.backlog.add(r, m.Sent)
 	}
 }
 
-// requeue puts requests at the front of the waiting messages.
-func (a *speculatingActor) requeue(m *messages.Requests) {
-	a.waiting = slices.Insert(a.waiting, 0, any(m))
+// begin validates as many requests of the backlog speculatively as the window allows.
+func (a *speculatingActor) begin(ctx actor.Context) {
+	a.items = a.backlog.next(a.window)
+	if len(a.items) == a.window {
+		a.window = min(2*a.window, maxSpeculation)
+	}
+	a.changes = a.core.Outstanding()
+	a.beganMs = a.env.Clock.WallMs()
+	a.beganUs = a.env.Clock.MonoUs()
+	a.flush(ctx)
+	a.speculate(ctx, nil)
 }
 
-func (a *speculatingActor) speculate(ctx actor.Context) {
+// speculate validates the items, and sends the transactions to the stages unless those have just passed the same ones.
+func (a *speculatingActor) speculate(ctx actor.Context, passed []messages.Proposal) {
 	a.savepoint, a.requestOf, a.rejected = a.core.speculate(), a.requestOf[:0], nil
-	now := a.env.Clock.WallMs()
 	a.read(func(t *tree.Tree) {
 		for i := range a.items {
 			n := len(a.core.proposals)
-			if a.core.Validate(t, a.items[i:i+1], now) == 0 {
-				a.requeue(&messages.Requests{Items: a.items[i:]})
+			if a.core.Validate(t, a.items[i:i+1], a.beganMs) == 0 {
 				a.items = a.items[:i]
 				break
 			}
@@ -154,7 +135,7 @@ func (a *speculatingActor) speculate(ctx actor.Context) {
 			}
 		}
 	})
-	if !a.stagesNeedRound() {
+	if slices.EqualFunc(a.core.proposals, passed, sameTxn) || !a.stagesNeedRound() {
 		a.accept(ctx)
 		return
 	}
@@ -167,6 +148,8 @@ func (a *speculatingActor) speculate(ctx actor.Context) {
 	}
 	ctx.Send(a.env.Custom.BeforeProposal[0], batch)
 }
+
+func sameTxn(a, b messages.Proposal) bool { return bytes.Equal(a.Encoded, b.Encoded) }
 
 // stagesNeedRound reports whether any stage needs a transaction of the current speculation.
 func (a *speculatingActor) stagesNeedRound() bool {
@@ -204,17 +187,21 @@ func (a *speculatingActor) handleResults(ctx actor.Context, m *stage.Validation)
 		a.accept(ctx)
 		return
 	}
+	var passed []messages.Proposal
+	if a.rejected == nil {
+		n, _ := slices.BinarySearch(a.requestOf, a.keep)
+		passed = a.core.proposals[:n]
+	}
 	a.core.withdraw(a.savepoint)
 	a.reconsider()
 	if a.keep < len(a.items) {
-		a.requeue(&messages.Requests{Items: slices.Clone(a.items[a.keep:])})
 		a.window = a.keep
 	}
 	for i, item := range a.rejected { // the requests are independent, so map order does not matter
 		a.items[i] = stage.RejectedBy(&a.items[i], item.Code, item.Rejection)
 	}
 	a.items = a.items[:a.keep]
-	a.speculate(ctx)
+	a.speculate(ctx, passed)
 }
 
 // reconsider prepares the requests of a withdrawn speculation for the next ones. It ends the batch before the first tentative rejection
@@ -236,7 +223,18 @@ func (a *speculatingActor) reconsider() {
 func (a *speculatingActor) accept(ctx actor.Context) {
 	a.core.accept()
 	a.env.Metrics.PrepRequests.Add(int64(len(a.items)))
+	a.backlog.remove(a.items, a.removed)
 	a.items = nil
 	a.env.Metrics.OutstandingQueued.Add(int64(max(a.core.Outstanding()-a.changes, 0))) // a panic discards the overlay
 	a.flush(ctx)
+}
+
+// removed completes an entry that has left the backlog.
+func (a *speculatingActor) removed(e *backlogEntry) {
+	switch {
+	case e.move != nil:
+		a.moveSession(e.move)
+	case e.sentUs != 0:
+		a.env.Metrics.PrepQueueTime.Observe(max(a.beganUs-e.sentUs, 0), 1)
+	}
 }

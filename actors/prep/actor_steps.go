@@ -33,7 +33,7 @@ func (a *steppingActor) Receive(ctx actor.Context) {
 		a.handle(ctx)
 	}
 	if a.holdsLong && !a.prep.steps.Paused() && len(a.prep.postponed) == 0 {
-		a.holdsLong = a.speculating != nil && len(a.speculating.waiting)+len(a.speculating.items) > 0
+		a.holdsLong = a.speculating != nil && (len(a.speculating.waiting) > 0 || !a.speculating.backlog.empty())
 	}
 }
 
