@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
@@ -22,6 +23,9 @@ import (
 // because the server could otherwise delete them. Of those that were stored while the stage was not enabled, an ephemeral one is ignored,
 // a container or TTL node cannot be changed, and an invalid one rejects all writes to its paths until it is replaced.
 //
+// The result for a value depends only on the value and the schemas, never on the load. The stage ends its batch after maxBatchWork, and
+// the server then lets the sessions take turns, so a client with many expensive values delays mainly itself.
+//
 // Writes outside the subtrees that have schemas bypass the stage, except directly after a change of a schema or an election, or with more
 // than 64 such subtrees. A failure of the stage affects only the writes that it would receive.
 func Schema() custom.Spec {
@@ -35,8 +39,8 @@ func Schema() custom.Spec {
 				Help: "Root of the subtree that schemas can apply to. Writes elsewhere bypass the stage, even while it has failed."},
 			{Name: "steps", Kind: custom.KeyWhole, Default: "200000", Min: 100_000, Max: 10_000_000,
 				Help: "Maximum work to validate one write, in addition to one step per byte. A step is about one subschema applied to one JSON value."},
-			{Name: "clientSteps", Kind: custom.KeyWhole, Default: "1000000", Max: 1_000_000_000,
-				Help: "Steps per second that one session may use on average; an address may use twice as many. 0 removes the limit."},
+			{Name: "clientSteps", Kind: custom.KeyWhole, Default: strconv.Itoa(defaultClientSteps), Max: 1_000_000_000,
+				Help: "No effect: sessions take turns instead of being limited."},
 		},
 		Filter: func(s custom.Settings) custom.Filter {
 			return custom.Filter{
@@ -49,28 +53,34 @@ func Schema() custom.Spec {
 	}
 }
 
+const (
+	// maxBatchWork is the work after which a batch ends. It takes a few milliseconds, and covers a full batch of small values.
+	maxBatchWork       = 25_000 * step
+	defaultClientSteps = 1_000_000
+)
+
 type schemaStage struct {
 	env       *custom.Env
 	dir, root string
 	budget    *budget
-	clients   clientLimits
-	rules     *ruleSet
+	rules     ruleSet
 	loadErr   error // a schema could not be decoded, so the paths that it applies to are unknown
-	compiled  bool  // the current write has compiled a stored schema, for which its client does not pay
 	validated interface{ Inc() }
 
+	loaded bool // all rules have been read in this epoch
+	epoch  uint32
 	// The rules change only through writes that this stage passes, but it is not notified whether such a write is accepted. It therefore
-	// reloads the rules for each batch until the tree has reached the zxid of the last such write.
-	stale   bool
-	changed messages.Zxid
-	epoch   uint32
+	// reads the nodes of those rules again for each batch, until the tree has reached the zxid of their last such write.
+	unsettled map[string]messages.Zxid
 }
 
 func newSchemaStage(env *custom.Env) (custom.Stage, error) {
+	if env.Settings.Whole("clientSteps") != defaultClientSteps {
+		env.Log.Warn().Msg("stage.schema.clientSteps has no effect, because sessions take turns; remove the key")
+	}
 	s := &schemaStage{
-		env: env, dir: env.Settings.Text("node"), root: env.Settings.Text("root"), rules: newRuleSet(nil), stale: true,
+		env: env, dir: env.Settings.Text("node"), root: env.Settings.Text("root"), unsettled: map[string]messages.Zxid{},
 		budget: &budget{perWrite: env.Settings.Whole("steps") * step}, validated: env.Counter("validated"),
-		clients: clientLimits{perSecond: env.Settings.Whole("clientSteps") * step, paidAt: map[clientKey]int64{}},
 	}
 	return s, nil
 }
@@ -84,30 +94,28 @@ func validateSchemaSettings(s custom.Settings) error {
 
 // Handle implements custom.Stage.
 func (s *schemaStage) Handle(batch []custom.Item) []custom.Item {
-	if epoch := batch[0].Zxid().Epoch(); s.stale || epoch != s.epoch {
-		s.epoch, s.stale = epoch, s.env.LastZxid() < s.changed
-		if s.loadErr = s.load(); s.loadErr != nil {
-			s.stale = true
-			s.env.ReportFailure(s.loadErr)
-			s.env.Narrow()
-		}
-		if !s.stale {
-			s.narrow()
-		}
+	if epoch := batch[0].Zxid().Epoch(); epoch != s.epoch {
+		s.epoch = epoch
+		s.loaded = false
+	}
+	if !s.loaded || len(s.unsettled) > 0 {
+		s.refresh(&batch[0])
 	}
 	s.budget.spent = 0
 	for i := range batch {
 		item := &batch[i]
-		changesRules, err := s.checkForClient(item)
+		var changed ruleSet
+		err := s.check(item, &changed)
 		if err != nil {
 			item.Reject(messages.ErrBadArguments, err.Error())
-		} else if changesRules {
-			s.stale, s.changed = true, max(s.changed, item.Zxid())
+		} else if len(changed.byNode) > 0 {
+			for node := range changed.byNode {
+				s.unsettled[node] = max(s.unsettled[node], item.Zxid())
+			}
 			s.env.Narrow()
 		}
-		// A rejection can change whether a later write to a schema succeeds, so it ends the batch too. The limit on the work keeps a batch
-		// of expensive values from reaching the stage's time limit.
-		if err != nil || changesRules || s.budget.spent > s.budget.perWrite {
+		// A rejection can change whether a later write to a schema succeeds, so it ends the batch too.
+		if err != nil || len(changed.byNode) > 0 || s.budget.spent > maxBatchWork {
 			item.EndBatch()
 			break
 		}
@@ -115,29 +123,72 @@ func (s *schemaStage) Handle(batch []custom.Item) []custom.Item {
 	return batch
 }
 
-// load reads the rules from the tree. It keeps the compiled schemas of the nodes that have not changed.
-func (s *schemaStage) load() (err error) {
-	rules := map[string]*rule{}
+// refresh makes the rules match the tree as it is before an item.
+func (s *schemaStage) refresh(next *custom.Item) {
+	applied := s.env.LastZxid()
+	if s.loaded {
+		s.loadErr = s.loadUnsettled(s.env.TreeBefore(next))
+	} else {
+		s.loadErr = s.loadAll()
+	}
+	s.loaded = s.loadErr == nil
+	maps.DeleteFunc(s.unsettled, func(_ string, zxid messages.Zxid) bool { return zxid <= applied })
+	switch {
+	case s.loadErr != nil:
+		s.env.ReportFailure(s.loadErr)
+		s.env.Narrow()
+	case len(s.unsettled) == 0:
+		s.narrow()
+	}
+}
+
+func (s *schemaStage) loadAll() error {
+	missing := maps.Clone(s.rules.byNode)
 	for _, n := range s.env.Children(s.dir) {
-		if n.Ephemeral {
-			s.env.Log.Warn().Str("path", n.Path).Msg("ignoring an ephemeral node among the schemas")
-			continue
-		}
-		if n.Data, err = s.env.Plain(n.Path, n.Data); err != nil {
+		delete(missing, n.Path)
+		if err := s.load(n); err != nil {
 			return err
 		}
-		r := s.rules.byNode[n.Path]
-		if r == nil || !bytes.Equal(r.source, n.Data) {
-			if r = parseRule(n.Path, n.Data); r.err != nil {
-				s.logInvalid(r)
-			} else if expires(n) {
-				s.env.Log.Warn().Str("path", n.Path).
-					Msg("a stored schema is a container or has a TTL, so the server may delete it; recreate it as a persistent node")
-			}
-		}
-		rules[n.Path] = r
 	}
-	s.rules = newRuleSet(rules)
+	for node := range missing {
+		s.rules.remove(node)
+	}
+	return nil
+}
+
+func (s *schemaStage) loadUnsettled(tree custom.View) error {
+	for _, node := range slices.Sorted(maps.Keys(s.unsettled)) {
+		if n, ok := tree.Node(node); !ok || messages.ParentPath(node) != s.dir {
+			s.rules.remove(node)
+		} else if err := s.load(n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// load reads the rule in a node. It keeps the compiled schema if the node has not changed.
+func (s *schemaStage) load(n custom.Node) error {
+	if n.Ephemeral {
+		s.env.Log.Warn().Str("path", n.Path).Msg("ignoring an ephemeral node among the schemas")
+		s.rules.remove(n.Path)
+		return nil
+	}
+	source, err := s.env.Plain(n.Path, n.Data)
+	if err != nil {
+		return err
+	}
+	if old := s.rules.byNode[n.Path]; old != nil && bytes.Equal(old.source, source) {
+		return nil
+	}
+	r := parseRule(n.Path, source)
+	if r.err != nil {
+		s.logInvalid(r)
+	} else if expires(n) {
+		s.env.Log.Warn().Str("path", n.Path).
+			Msg("a stored schema is a container or has a TTL, so the server may delete it; recreate it as a persistent node")
+	}
+	s.rules.put(r)
 	return nil
 }
 
@@ -145,7 +196,6 @@ func (s *schemaStage) load() (err error) {
 // rules is faster if there are many.
 func (s *schemaStage) narrow() {
 	const maxPaths = 64
-	s.rules.index()
 	if len(s.rules.byPrefix) <= maxPaths {
 		s.env.Narrow(append(slices.Collect(maps.Keys(s.rules.byPrefix)), s.dir)...)
 	}
@@ -157,53 +207,36 @@ func (s *schemaStage) logInvalid(r *rule) {
 		Msg("invalid stored schema; rejecting writes to the paths that it names, if any, until it is replaced or deleted")
 }
 
-// checkForClient validates one transaction within its client's share of the work.
-func (s *schemaStage) checkForClient(item *custom.Item) (changesRules bool, err error) {
-	before, beganUs := s.budget.spent, s.env.Clock.MonoUs()
-	s.compiled = false
-	s.budget.reset(s.clients.exceeded(item, beganUs))
-	changesRules, err = s.check(item)
-	switch work := s.budget.spent - before; {
-	case errors.Is(err, errClientOverLimit):
-		s.env.Counter("over_client_limit").Inc()
-		return false, errClientOverLimit
-	case work > freeWork && !s.compiled:
-		now := s.env.Clock.MonoUs()
-		s.clients.charge(item, max(work, (now-beganUs)*workPerUs), err != nil, now)
-	}
-	return changesRules, err
-}
-
-// check validates one transaction. A multi is atomic, so its values must match the schemas as they are after the whole multi.
-func (s *schemaStage) check(item *custom.Item) (changesRules bool, err error) {
+// check validates one transaction, and puts the rules that it writes into changed. A multi is atomic, so its values must match the schemas
+// as they are after the whole multi.
+func (s *schemaStage) check(item *custom.Item, changed *ruleSet) error {
+	s.budget.reset()
 	changes := item.Changes()
-	rules := s.rules
 	for i := range changes {
 		c := &changes[i]
-		if c.Path == s.dir && c.Op == messages.OpCreate && (c.Ephemeral || c.Container || c.TTL > 0) {
-			return false, fmt.Errorf("%s holds the schemas, so it must be a persistent node without a TTL", s.dir)
-		}
-		if c.Path == s.dir || !messages.HasPathPrefix(c.Path, s.dir) || !writesValue(c) && c.Op != messages.OpDelete {
-			continue
-		}
-		if !changesRules {
-			changesRules, rules = true, rules.clone()
-		}
-		if c.Op == messages.OpDelete {
-			delete(rules.byNode, c.Path)
-		} else if rules.byNode[c.Path], err = s.checkRule(item, c); err != nil {
-			return false, fmt.Errorf("invalid schema %s: %w", c.Path, err)
+		switch {
+		case c.Path == s.dir && c.Op == messages.OpCreate && (c.Ephemeral || c.Container || c.TTL > 0):
+			return fmt.Errorf("%s holds the schemas, so it must be a persistent node without a TTL", s.dir)
+		case c.Path == s.dir || !messages.HasPathPrefix(c.Path, s.dir):
+		case c.Op == messages.OpDelete:
+			changed.put(&rule{node: c.Path}) // it has no patterns
+		case writesValue(c):
+			r, err := s.checkRule(item, c)
+			if err != nil {
+				return fmt.Errorf("invalid schema %s: %w", c.Path, err)
+			}
+			changed.put(r)
 		}
 	}
 	for i := range changes {
 		if c := &changes[i]; writesValue(c) && s.governs(c.Path) {
 			creates := c.Op == messages.OpCreate || item.Op() == messages.OpPut // a put restores a node, possibly with several changes
-			if err := s.checkValue(rules.matching(c.Path), c, creates); err != nil {
-				return false, err
+			if err := s.checkValue(s.rules.matchingWith(changed, c.Path), c, creates); err != nil {
+				return err
 			}
 		}
 	}
-	return changesRules, nil
+	return nil
 }
 
 func writesValue(c *custom.Change) bool {
@@ -251,7 +284,8 @@ func (s *schemaStage) decode(c *custom.Change) (err error) {
 	if c.Data, err = s.env.Plain(c.Path, c.Data); err != nil {
 		return err
 	}
-	return s.budget.allow(len(c.Data))
+	s.budget.allow(len(c.Data))
+	return nil
 }
 
 // expires reports whether the server may delete a node without a client's request.
@@ -293,12 +327,13 @@ func (s *schemaStage) checkValue(matches []binding, c *custom.Change, creates bo
 func (s *schemaStage) validate(r *rule, doc *document) error {
 	if r.compiled == nil && r.err == nil {
 		// The write does not pay for compiling a stored schema, so that its result does not depend on earlier writes.
-		before := *s.budget
-		s.budget.reset(false)
-		if s.budget.allow(len(r.source)) != nil || r.compile(s.budget) != nil {
+		left := s.budget.left
+		s.budget.reset()
+		s.budget.allow(len(r.source))
+		if r.compile(s.budget) != nil {
 			s.logInvalid(r)
 		}
-		s.budget.left, s.budget.limited, s.compiled = before.left, before.limited, true
+		s.budget.left = left
 	}
 	if r.err != nil { // the cause could reveal the schema to a client that may not read it
 		return errors.New("the stored schema is invalid; replace or delete it (the leader's log has the cause)")

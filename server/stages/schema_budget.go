@@ -26,37 +26,27 @@ type budget struct {
 	left     int64 // for the current write
 	spent    int64 // in the current batch
 	depth    int   // of the current value; the library copies the location for each violation, so deep values cost more
-	limited  bool  // the client has used up its share, so the current write gets only freeWork
 }
 
-type budgetExhausted struct{ limited bool }
+type budgetExhausted struct{}
 
 // parseCost is the cost of parsing one byte of JSON.
 const parseCost = 3
 
 // reset starts the budget for a write.
-func (b *budget) reset(limited bool) {
-	if b.left, b.limited = b.perWrite, limited; limited {
-		b.left = freeWork
-	}
-}
+func (b *budget) reset() { b.left = b.perWrite }
 
-// allow extends the budget for a value of the given size, and accounts for parsing it. It fails if a limited client cannot pay for that.
-func (b *budget) allow(size int) error {
-	if !b.limited {
-		b.left += int64(size) * step
-	} else if b.left -= int64(size) * parseCost; b.left < 0 {
-		return errClientOverLimit
-	}
+// allow extends the budget for a value of the given size, and accounts for parsing it.
+func (b *budget) allow(size int) {
+	b.left += int64(size) * step
 	b.spent += int64(size) * parseCost
-	return nil
 }
 
 func (b *budget) charge(cost int) {
 	total := int64(cost) * int64(1+b.depth/16)
 	b.spent += total
 	if b.left -= total; b.left < 0 {
-		panic(budgetExhausted{b.limited})
+		panic(budgetExhausted{})
 	}
 }
 

@@ -175,32 +175,50 @@ func (b binding) allowsEmpty(creates bool) bool {
 
 // ruleSet finds the rules for a path, in a time that does not depend on the rules for unrelated paths.
 type ruleSet struct {
-	byNode   map[string]*rule     // must not change after the first call to matching
-	byPrefix map[string][]binding // built on first use
-	longest  int                  // length of the longest prefix
+	byNode   map[string]*rule
+	byPrefix map[string][]binding // sorted by node
+	longest  int                  // no prefix is longer
 }
 
-func newRuleSet(byNode map[string]*rule) *ruleSet { return &ruleSet{byNode: byNode} }
+// put adds a rule, or replaces the rule of the same node.
+func (s *ruleSet) put(r *rule) {
+	if s.byNode == nil {
+		s.byNode = map[string]*rule{}
+		s.byPrefix = map[string][]binding{}
+	}
+	s.remove(r.node)
+	s.byNode[r.node] = r
+	for i := range slices.Backward(r.patterns) {
+		p := &r.patterns[i]
+		at, _ := slices.BinarySearchFunc(s.byPrefix[p.prefix], r.node, func(b binding, node string) int { return cmp.Compare(b.rule.node, node) })
+		s.byPrefix[p.prefix] = slices.Insert(s.byPrefix[p.prefix], at, binding{r, p})
+		s.longest = max(s.longest, len(p.prefix))
+	}
+}
 
-func (s *ruleSet) clone() *ruleSet { return newRuleSet(maps.Clone(s.byNode)) }
-
-func (s *ruleSet) index() {
-	s.byPrefix = map[string][]binding{}
-	for _, node := range slices.Sorted(maps.Keys(s.byNode)) {
-		r := s.byNode[node]
-		for i := range r.patterns {
-			p := &r.patterns[i]
-			s.byPrefix[p.prefix] = append(s.byPrefix[p.prefix], binding{r, p})
-			s.longest = max(s.longest, len(p.prefix))
+// remove removes the rule of a node, if there is one.
+func (s *ruleSet) remove(node string) {
+	r := s.byNode[node]
+	if r == nil {
+		return
+	}
+	delete(s.byNode, node)
+	for _, p := range r.patterns {
+		s.byPrefix[p.prefix] = slices.DeleteFunc(s.byPrefix[p.prefix], func(b binding) bool { return b.rule == r })
+		if len(s.byPrefix[p.prefix]) == 0 {
+			delete(s.byPrefix, p.prefix)
 		}
 	}
 }
 
+// matchingWith is like matching, as if the rules in changed had been put into the set.
+func (s *ruleSet) matchingWith(changed *ruleSet, path string) []binding {
+	kept := slices.DeleteFunc(s.matching(path), func(b binding) bool { return changed.byNode[b.rule.node] != nil })
+	return append(kept, changed.matching(path)...)
+}
+
 // matching returns the bindings that select a path, starting with those that have the shortest prefix.
 func (s *ruleSet) matching(path string) (matches []binding) {
-	if s.byPrefix == nil {
-		s.index()
-	}
 	for end := 1; end <= min(len(path), s.longest); end++ {
 		if end > 1 && end < len(path) && path[end] != '/' {
 			continue

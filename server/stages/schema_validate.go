@@ -139,9 +139,6 @@ func recoverAs(err *error) {
 	case nil:
 	case budgetExhausted:
 		*err = errors.New("validation takes too many steps; simplify the schema, write less at a time, or raise stage.schema.steps")
-		if reason.limited {
-			*err = errClientOverLimit
-		}
 	default:
 		*err = fmt.Errorf("internal error in the JSON Schema library: %v", reason)
 	}

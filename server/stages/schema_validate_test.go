@@ -15,13 +15,13 @@ import (
 func checkJSON(schema, value string) string {
 	b := &budget{perWrite: 200_000 * step}
 	r := parseRule("/s", []byte(`{"path":"/a","schema":`+schema+`}`))
-	b.reset(false)
-	_ = b.allow(len(r.source))
+	b.reset()
+	b.allow(len(r.source))
 	if err := r.compile(b); err != nil {
 		return "schema: " + err.Error()
 	}
-	b.reset(false)
-	_ = b.allow(len(value))
+	b.reset()
+	b.allow(len(value))
 	doc, err := parseJSON([]byte(value))
 	if err == nil {
 		err = validateDocument(r.compiled, doc, b)
@@ -194,7 +194,8 @@ func TestSchemaPathPatterns(t *testing.T) {
 		"/": "/", "/a": "/a", "/*": "/a /ab", "/a*": "/a /ab", "/a/*": "/a/b /a/job-01", "/a/**": "/a/b /a/job-01 /a/b/c",
 		"/**": "/a /ab /a/b /a/job-01 /a/b/c /b/b", "/*/b": "/a/b /b/b", "/a/j*-*1": "/a/job-01", "/*/b/**": "/a/b/c", "/a*a": "",
 	} {
-		rules := newRuleSet(map[string]*rule{"/s": parseRule("/s", fmt.Appendf(nil, `{"path":%q,"schema":true}`, pattern))})
+		var rules ruleSet
+		rules.put(parseRule("/s", fmt.Appendf(nil, `{"path":%q,"schema":true}`, pattern)))
 		var got []string
 		for _, path := range paths {
 			for range rules.matching(path) {
@@ -269,18 +270,19 @@ func BenchmarkSchemaStep(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			work := &budget{perWrite: 200_000 * step}
-			work.reset(false)
+			work.reset()
 			r := parseRule("/s", []byte(`{"path":"/a","schema":`+c.schema+`}`))
 			if err := r.compile(work); err != nil {
 				b.Fatal(err)
 			}
 			work.spent = 0
 			for b.Loop() {
-				work.reset(false)
+				work.reset()
 				doc, err := parseJSON([]byte(c.value))
-				if err != nil || work.allow(len(c.value)) != nil {
+				if err != nil {
 					b.Fatal(err)
 				}
+				work.allow(len(c.value))
 				_ = validateDocument(r.compiled, doc, work) // some cases exhaust the budget
 			}
 			b.ReportMetric(float64(b.Elapsed())/float64(work.spent/step), "ns/step")

@@ -54,7 +54,7 @@
     `troupe_custom_<id>_<name>`, and are absent while the stage is off.
 
     For every stage, `troupe_stage_counter` can have the names `items_timed_out`, `items_replaced`, `child_panics`, `slow_reads` and
-    `replies_dropped` (for closed connections). The stage `schema` adds `over_client_limit`. The stage `admission` adds `requests`,
+    `replies_dropped` (for closed connections). The stage `admission` adds `requests`,
     `denied`, `errors` and `unchecked` (writes that passed although a request failed), and its response time is the histogram
     `troupe_custom_admission_request_seconds`.
   match: ^troupe_(consumer|custom|stage)
