@@ -39,7 +39,7 @@ var errUndecodable = errors.New("cannot give the admission server a plain value"
 //
 // The stage runs at BeforePrep: a later hook point cannot replace values, and would make all other writes wait for the server.
 //
-// A multi whose requests take more than nine tenths of the stage's limit fails with ErrBadArguments, whatever the policy. With
+// A multi whose requests take more than nine tenths of the stage's limit fails with ErrSystemError, whatever the policy. With
 // plainValues, the policy also applies if the old value cannot be decoded.
 func Admission() custom.Spec {
 	return custom.Spec{
@@ -164,7 +164,7 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 			a.failed(err)
 			return messages.ErrSystemError, undecodableReason
 		case ctx.Err() != nil && i > 0:
-			return messages.ErrBadArguments, fmt.Sprintf("only %d of the %d operations could be checked within stage.%s.limit: use a smaller "+
+			return messages.ErrSystemError, fmt.Sprintf("only %d of the %d operations could be checked within stage.%s.limit: use a smaller "+
 				"multi, or deleteall with a smaller -b", i, len(writes), a.env.ID)
 		default:
 			if a.failed(err); !mayPass {

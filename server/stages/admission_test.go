@@ -355,7 +355,7 @@ func TestAdmissionRejectsAMultiThatExceedsTheLimit(t *testing.T) {
 	}}
 	c := stagetest.New(t, hookOptions(t, a, map[string]string{"policy": "pass", "limit": "1s"}), stages.Admission()).Connect()
 	wantCode(t, c.Multi(stagetest.CreateOp("/a", ""), stagetest.CreateOp("/slow", ""), stagetest.CreateOp("/b", "bad")),
-		messages.ErrBadArguments)
+		messages.ErrSystemError)
 	if reason := c.Rejection().Reason; !strings.Contains(reason, "only 1 of the 3") {
 		t.Errorf("the reason is %q", reason)
 	}
