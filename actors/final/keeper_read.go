@@ -87,7 +87,7 @@ func (rd *reader) singleRead(c *connState, r *messages.Request, q jute.ListReque
 		rd.replies.fail(c, r, malformedCode(malformed))
 		return
 	}
-	s := rd.beginReading(c, r, rd.options.Conn.OutputLimit)
+	s := rd.beginReading(c, r, rd.options.Conn.KeeperReplyLimit)
 	if code := s.read(r.Op, &q); code != messages.ErrOK {
 		if !rd.noteIfDenied(r, r.Op, q.Path, code) {
 			rd.metrics.Errors.Count(code)
@@ -127,7 +127,8 @@ func (rd *reader) multiRead(c *connState, r *messages.Request) {
 		rd.plainMultiRead(c, r)
 		return
 	}
-	s, p := rd.beginReading(c, r, rd.options.Conn.OutputLimit), readPartsOf(r)
+	s := rd.beginReading(c, r, rd.options.Conn.KeeperReplyLimit)
+	p := readPartsOf(r)
 	denied := false
 	for p.next() {
 		rd.replies.beginPart(c, p.q.Path)

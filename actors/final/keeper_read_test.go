@@ -226,7 +226,7 @@ func TestWatchesInMultiRead(t *testing.T) {
 
 func TestKeeperRepliesAboveTheLimit(t *testing.T) {
 	k := newReadsKit(t)
-	k.f.options.Conn.OutputLimit = 5 * lendAbove / 2
+	k.f.options.Conn.KeeperReplyLimit = 5 * lendAbove / 2
 	k.create("/a", "", messages.PermAll)
 	for _, path := range []string{"/a/x", "/a/y", "/a/z"} {
 		k.create(path, strings.Repeat("v", lendAbove), messages.PermAll)

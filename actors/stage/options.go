@@ -113,6 +113,8 @@ type ConnOptions struct {
 	// OutputLimit is the number of unwritten bytes above which a connection is closed. PendingOutput alone is not enough, because watch
 	// events keep accumulating for a client that has stopped reading, even if it sends no requests.
 	OutputLimit int
+	// KeeperReplyLimit is the maximum size in bytes of the reply to one of Keeper's reads.
+	KeeperReplyLimit int
 	// OutputBudget is the memory, in bytes, that the pending output of all connections may use (maxUnreadBytes). Above it, the connections
 	// that hold the most are closed, unless their clients keep reading the replies that they have requested.
 	OutputBudget int64
@@ -175,6 +177,7 @@ func DefaultConnOptions() ConnOptions {
 		HandshakeTimeout: 10 * time.Second,
 		PendingOutput:    1 << 20,
 		OutputLimit:      256 << 20,
+		KeeperReplyLimit: 256 << 20,
 		OutputBudget:     64 << 20,
 		RequestBudget:    32 << 20,
 		MaxWatches:       1_000_000,

@@ -101,7 +101,8 @@ var limitsGroup = &keyGroup{
 				"sessions once it holds as much as remains free, so one client can take at most half.").ours(),
 		keyMeasure("maxUnreadBytes", "67108864", unitBytes, 1<<20, func(c *Config) any { return &c.Limits.UnreadBytes },
 			"Maximum total size in bytes of the output that is buffered for slow clients, across all connections. Above this limit, the "+
-				"connections with the most buffered output are closed. Clients that keep reading their replies are slowed down instead.").
+				"connections with the most buffered output are closed. Clients that keep reading their replies are slowed down instead. "+
+				"Below 2 GiB of available memory, the default is 1/32 of it, but at least 8 MiB.").
 			upTo(math.MaxInt64).ours(),
 		keyCount("maxEphemeralsPerSession", "1000000", 0, func(c *Config) any { return &c.Limits.EphemeralsPerSession },
 			"Maximum number of ephemeral nodes per session. 0 means unlimited.").ours(),

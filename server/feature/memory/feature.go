@@ -30,7 +30,7 @@ func New(env *feature.Env, o *stage.Options) *Monitor {
 	}
 	line.Int64("limit_bytes", limit).Int64("available_bytes", available).Msg(text)
 	o.Prep.MemoryLimit = m.LowestBytes
-	o.Prep.MaxUnapplied = unappliedBytes(available)
+	scaleBuffers(o, available, env.Config.IsSet("maxUnreadBytes"))
 	if bytes := env.Config.Limits.ClientMemoryBytes(available); bytes > 0 {
 		o.ClientMemory = &stage.ClientMemory{Limit: bytes}
 	}
@@ -62,13 +62,19 @@ func (m *Monitor) Start() feature.Parts {
 	return feature.Parts{Stop: task.Stop, Findings: all, Metrics: ClientMetrics(m.clients)}
 }
 
-// unappliedBytes returns the memory for writes in flight, so that a follower that stops reading costs an eighth of the available memory.
-// The minimum leaves space on its link for the parts of a snapshot. The result is 0 if the available memory is unknown.
-func unappliedBytes(available int64) int {
+// scaleBuffers sizes the buffers for writes in flight and for unread output, unless the available memory is unknown. A follower that stops
+// reading then costs an eighth of that memory, and so do replies that exceed their budget. The minimum leaves space on a follower's link
+// for the parts of a snapshot.
+func scaleBuffers(o *stage.Options, available int64, keepOutputBudget bool) {
 	if available <= 0 {
-		return 0
+		return
 	}
-	return int(min(max(available/32, 8<<20), 64<<20))
+	share := min(max(available/32, 8<<20), 64<<20)
+	o.Prep.MaxUnapplied = int(share)
+	o.Conn.OutputLimit = int(4 * share)
+	if !keepOutputBudget {
+		o.Conn.OutputBudget = share
+	}
 }
 
 // CommitLogBytes returns the memory for a leader's recent transactions: 2% of the available memory, so that a restore can still hold two
