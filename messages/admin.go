@@ -18,7 +18,7 @@ type WatchReport struct {
 	Paths       int64
 	Total       int64
 	All         int64
-	Watches     []WatchEntry // sorted by path, then session, when asked for
+	Watches     []WatchEntry // if requested; the entries of a path are adjacent
 }
 
 // WatchEntry is one watched path of one session's connection.

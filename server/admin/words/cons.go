@@ -106,7 +106,7 @@ func lastOp(s *engine.ConnStats) string {
 // text begins the line that stat and cons have for a connection.
 func (b connBrief) text(w *bytes.Buffer) {
 	// Java prints IPv6 addresses without brackets, and tools look for the first bracket to find the end.
-	remote := strings.NewReplacer("[", "", "]", "").Replace(b.Remote)
+	remote := strings.ReplaceAll(strings.ReplaceAll(b.Remote, "[", ""), "]", "")
 	fmt.Fprintf(w, " /%s[%d](queued=%d,recved=%d,sent=%d", remote, b.InterestOps, b.Outstanding, b.Received, b.Sent)
 }
 

@@ -12,7 +12,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/feature"
 )
@@ -141,16 +140,14 @@ func (r dumpResult) text(w *bytes.Buffer) {
 		dumpSets(w, r.zone, title, r.global, id)
 	}
 	fmt.Fprintf(w, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(r.Ephemerals))
-	for _, id := range slices.Sorted(maps.Keys(r.Ephemerals)) {
-		fmt.Fprintf(w, "%v:\n", id)
-		for _, path := range r.Ephemerals[id] {
-			fmt.Fprintf(w, "\t%s\n", text.Printable(path))
-		}
-	}
-	w.WriteString("Connections dump:\n")
-	dumpSets(w, r.zone, "Connections", r.conns, func(c dumpConn) string {
+	var conns bytes.Buffer
+	conns.WriteString("Connections dump:\n")
+	dumpSets(&conns, r.zone, "Connections", r.conns, func(c dumpConn) string {
 		return fmt.Sprintf("ip: /%s sessionId: %v", c.remote, c.session)
 	})
+	w.Grow(pathsBytes(r.Ephemerals) + conns.Len())
+	writePaths(w, r.Ephemerals, ":")
+	w.Write(conns.Bytes())
 }
 
 // dumpSets prints what is grouped by a time, earliest first.

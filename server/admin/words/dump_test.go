@@ -2,6 +2,8 @@ package words
 
 import (
 	"bytes"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,5 +38,19 @@ func TestDumpTellsLocalSessionsFromGlobalOnes(t *testing.T) {
 		if want := "SessionTracker dump:\n" + c.want; got != want {
 			t.Errorf("got\n%swant\n%s", got, want)
 		}
+	}
+}
+
+func TestDumpIsNotCopied(t *testing.T) {
+	r := dumpResult{Ephemerals: map[messages.SessionID][]string{1: slices.Repeat([]string{strings.Repeat("/a", 40)}, 110_000)}}
+	var before, after runtime.MemStats
+	var w bytes.Buffer
+	runtime.ReadMemStats(&before)
+	r.text(&w)
+	size := len(printableLines(w.Bytes()))
+	runtime.ReadMemStats(&after)
+	// With the race detector, Buffer.Grow allocates twice.
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > uint64(size)*5/2 {
+		t.Errorf("%d bytes of output have allocated %d", size, allocated)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"unsafe"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/errcode"
@@ -47,8 +48,16 @@ func AnswerWordTo(env *Environment, by Operator, word string, argument []byte) [
 		return w.Bytes()
 	}
 	result.(texter).text(&w)
-	// The commands have already escaped line breaks in client-supplied text. PrintableLines also escapes terminal control characters.
-	return []byte(text.PrintableLines(w.String()))
+	// The commands have already escaped line breaks in client-supplied text. This also escapes terminal control characters.
+	return printableLines(w.Bytes())
+}
+
+// printableLines is text.PrintableLines for a response, which can be large. It makes no copy unless there is something to escape.
+func printableLines(response []byte) []byte {
+	if escaped := text.PrintableLines(unsafe.String(unsafe.SliceData(response), len(response))); len(escaped) != len(response) {
+		return []byte(escaped)
+	}
+	return response
 }
 
 // wordArguments decodes the argument of a four-letter word. Only stmk takes an argument: an 8-byte trace mask.
@@ -114,7 +123,7 @@ func formatJSON(name string, result any, problem string) ([]byte, error) {
 		return nil, err
 	}
 	b.WriteByte('\n')
-	return []byte(text.PrintableLines(b.String())), nil // equivalent JSON that is safe to show in a terminal
+	return printableLines(b.Bytes()), nil // equivalent JSON that is safe to show in a terminal
 }
 
 // fields is a JSON object with dynamic keys. Unlike a map, it preserves their order.

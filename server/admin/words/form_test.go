@@ -63,3 +63,17 @@ func holds(value any, text string) bool {
 	}
 	return false
 }
+
+func TestWatchesAreSorted(t *testing.T) {
+	env := testEnvironment(t)
+	view := *env.View()
+	view.Final = answering(env.Runtime, func(*messages.WatchQuery) any {
+		return &messages.WatchReport{Watches: []messages.WatchEntry{{Path: "/b", Session: 2}, {Path: "/b", Session: 1}, {Path: "/a", Session: 2}}}
+	})
+	env.View = func() *actors.View { return &view }
+	for word, want := range map[string]string{"wchc": "0x1\n\t/b\n0x2\n\t/a\n\t/b\n\n", "wchp": "/a\n\t0x2\n/b\n\t0x1\n\t0x2\n\n"} {
+		if got := string(AnswerWordTo(env, Operator{}, word, nil)); got != want {
+			t.Errorf("%s: got %q, want %q", word, got, want)
+		}
+	}
+}

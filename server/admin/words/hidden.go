@@ -1,7 +1,6 @@
 package words
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -57,7 +56,7 @@ func (r wchcResult) hide(visible *access.Filter) commandResult {
 
 func (r wchpResult) hide(visible *access.Filter) commandResult {
 	all := len(r.Sessions)
-	maps.DeleteFunc(r.Sessions, func(path string, _ []messages.SessionID) bool { return !visible.Path(path) })
+	r.Sessions = slices.DeleteFunc(r.Sessions, func(p watchedPath) bool { return !visible.Path(p.path) })
 	return struct {
 		wchpResult
 		hiddenCount

@@ -2,10 +2,11 @@ package words
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
-	"maps"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
@@ -49,20 +50,26 @@ func runWchc(env *Environment, _ url.Values) (commandResult, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := wchcResult{map[messages.SessionID][]string{}}
+	counts := make(map[messages.SessionID]int, report.Connections)
+	for _, e := range report.Watches {
+		counts[e.Session]++
+	}
+	r := wchcResult{make(map[messages.SessionID][]string, len(counts))}
+	for session, n := range counts {
+		r.Paths[session] = make([]string, 0, n)
+	}
 	for _, e := range report.Watches {
 		r.Paths[e.Session] = append(r.Paths[e.Session], e.Path)
+	}
+	for _, paths := range r.Paths {
+		slices.Sort(paths)
 	}
 	return r, nil
 }
 
 func (r wchcResult) text(w *bytes.Buffer) {
-	for _, id := range slices.Sorted(maps.Keys(r.Paths)) {
-		fmt.Fprintf(w, "%v\n", id)
-		for _, path := range r.Paths[id] {
-			fmt.Fprintf(w, "\t%s\n", text.Printable(path))
-		}
-	}
+	w.Grow(pathsBytes(r.Paths) + 1)
+	writePaths(w, r.Paths, "")
 	w.WriteByte('\n')
 }
 
@@ -72,7 +79,24 @@ var wchpCommand = command{run: runWchp, Info: Info{
 }}
 
 type wchpResult struct {
-	Sessions map[string][]messages.SessionID `json:"path_to_session_ids"`
+	Sessions watchedPaths `json:"path_to_session_ids"`
+}
+
+// watchedPaths is sorted by path.
+type watchedPaths []watchedPath
+
+type watchedPath struct {
+	path     string
+	sessions []messages.SessionID
+}
+
+// MarshalJSON implements json.Marshaler.
+func (list watchedPaths) MarshalJSON() ([]byte, error) {
+	byPath := make(map[string][]messages.SessionID, len(list))
+	for _, p := range list {
+		byPath[p.path] = p.sessions
+	}
+	return json.Marshal(byPath)
 }
 
 func runWchp(env *Environment, _ url.Values) (commandResult, error) {
@@ -80,18 +104,31 @@ func runWchp(env *Environment, _ url.Values) (commandResult, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := wchpResult{map[string][]messages.SessionID{}}
-	for _, e := range report.Watches {
-		r.Sessions[e.Path] = append(r.Sessions[e.Path], e.Session)
+	list := make(watchedPaths, 0, report.Paths)
+	sessions := make([]messages.SessionID, len(report.Watches))
+	start := 0
+	for i, e := range report.Watches {
+		sessions[i] = e.Session
+		if end := i + 1; end == len(sessions) || report.Watches[end].Path != e.Path {
+			slices.Sort(sessions[start:end])
+			list = append(list, watchedPath{e.Path, sessions[start:end]})
+			start = end
+		}
 	}
-	return r, nil
+	slices.SortFunc(list, func(a, b watchedPath) int { return strings.Compare(a.path, b.path) })
+	return wchpResult{list}, nil
 }
 
 func (r wchpResult) text(w *bytes.Buffer) {
-	for _, path := range slices.Sorted(maps.Keys(r.Sessions)) {
-		fmt.Fprintf(w, "%s\n", text.Printable(path))
-		for _, id := range r.Sessions[path] {
-			fmt.Fprintf(w, "\t%v\n", id)
+	size := 1
+	for _, p := range r.Sessions {
+		size += len(p.path) + 1 + len(p.sessions)*sessionLineBytes
+	}
+	w.Grow(size)
+	for _, p := range r.Sessions {
+		writeLine(w, text.Printable(p.path), "")
+		for _, id := range p.sessions {
+			writeLine(w, "\t", id.String())
 		}
 	}
 	w.WriteByte('\n')
