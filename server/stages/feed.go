@@ -246,6 +246,9 @@ func (s *Subscription) At() messages.Zxid {
 	return s.at
 }
 
+// Buffered returns the number of events that Next can return without reading the feed again.
+func (s *Subscription) Buffered() int { return len(s.ready) }
+
 // Next waits for the next event and gives it. The error is ErrFeedGone, or the context's.
 func (s *Subscription) Next(ctx context.Context) (*Event, error) {
 	for len(s.ready) == 0 {

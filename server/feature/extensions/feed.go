@@ -137,7 +137,7 @@ func (s *feedStream) run(ctx context.Context) {
 	}
 }
 
-// write sends an event, or without one how far the feed has come.
+// write sends an event, or the feed's position if the event is nil. It flushes only if no further event is ready.
 func (s *feedStream) write(event *stages.Event) error {
 	if err := s.control.SetWriteDeadline(time.Now().Add(feedWrite)); err != nil {
 		return err
@@ -159,6 +159,9 @@ func (s *feedStream) write(event *stages.Event) error {
 	}
 	if _, err := fmt.Fprintf(s.w, "%sevent: change\ndata: %s\n\n", s.position(event.Zxid, event.Timeline), text); err != nil {
 		return err
+	}
+	if s.sub.Buffered() > 0 {
+		return nil
 	}
 	return s.control.Flush()
 }
