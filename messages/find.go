@@ -25,9 +25,13 @@ func (f *Find) FitsStat(s *Stat) bool {
 		(f.ChangedAfter == 0 || s.Mtime >= f.ChangedAfter) && (f.ChangedBefore == 0 || s.Mtime < f.ChangedBefore)
 }
 
-// FitsName reports whether a node's name, the last element of its path, matches the filter.
+// HasPattern reports whether Name is a pattern and not a substring.
+func (f *Find) HasPattern() bool { return strings.ContainsAny(f.Name, `*?[\`) }
+
+// FitsName reports whether a node's name, the last element of its path, matches the filter. For a pattern, the work can grow with the
+// product of both lengths.
 func (f *Find) FitsName(name string) bool {
-	if !strings.ContainsAny(f.Name, `*?[\`) {
+	if !f.HasPattern() {
 		return strings.Contains(name, f.Name)
 	}
 	ok, err := path.Match(f.Name, name)

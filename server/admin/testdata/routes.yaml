@@ -279,7 +279,7 @@
       help: Searches a subtree, and streams the matches as JSON lines.
       parameters:
         path: the subtree
-        name: a substring of the name, or a pattern
+        name: a substring of the name, or a pattern of up to 128 bytes
         value: a substring of the value
         owner: the session that owns the node
         least: the minimum size

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"strconv"
 	"time"
@@ -22,6 +23,8 @@ const (
 	findWriteTimeout = 10 * time.Second       // total time that one search may wait for the page to accept its results
 	// maxSearches is the number of concurrent searches. It leaves some of a connection's walks for the console's other requests.
 	maxSearches = 8
+	// maxPatternBytes limits the work for each byte of a name, which the server cannot interrupt; see messages.Find.FitsName.
+	maxPatternBytes = 128
 	// searchQueueTimeout is how long a search waits for its turn before it is refused.
 	searchQueueTimeout = 10 * time.Second
 )
@@ -89,6 +92,11 @@ func (f *search) run(ctx context.Context, slots chan struct{}) error {
 	}
 	if f.what, err = words.Find(time.Now()); err != nil {
 		return feature.Fail(http.StatusBadRequest, err)
+	}
+	if f.what.HasPattern() && len(f.what.Name) > maxPatternBytes {
+		err := fmt.Errorf("the pattern has %d bytes, and the maximum is %d: shorten it, or search for a part of the name without wildcards",
+			len(f.what.Name), maxPatternBytes)
+		return feature.Fail(http.StatusBadRequest, &subtree.QueryError{Field: "name", Err: err})
 	}
 	if text := q.Get("limit"); text != "" {
 		if f.limit, err = strconv.Atoi(text); err != nil || f.limit < 1 || f.limit > maxResults {
