@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"strconv"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -15,21 +16,19 @@ type childJSON struct {
 	Stat *statJSON `json:"stat,omitempty"` // nil if the user may not read the node
 }
 
-// Rows implements Tabular. The name is the last column, because it may be long or contain spaces.
-func (c childJSON) Rows() any {
-	row := struct {
-		Type     string `json:"type"`
-		Bytes    *int32 `json:"bytes"`
-		Children *int32 `json:"children"`
-		Version  *int32 `json:"version"`
-		Modified string `json:"modified"`
-		Name     string `json:"name"`
-	}{Type: c.Type, Name: c.Name}
+// row returns the table form. The name is the last column, because it may be long or contain spaces.
+func (c childJSON) row() row {
+	var size, children, version, modified string
 	if s := c.Stat; s != nil {
-		row.Bytes, row.Children, row.Version = &s.DataLength, &s.NumChildren, &s.DataVersion
-		row.Modified = time.UnixMilli(s.MTime).Format(time.RFC3339)
+		size = strconv.Itoa(int(s.DataLength))
+		children = strconv.Itoa(int(s.NumChildren))
+		version = strconv.Itoa(int(s.DataVersion))
+		modified = time.UnixMilli(s.MTime).Format(time.RFC3339)
 	}
-	return row
+	return row{
+		newCell("type", c.Type, true), newCell("bytes", size, false), newCell("children", children, false),
+		newCell("version", version, false), newCell("modified", modified, true), newCell("name", c.Name, true),
+	}
 }
 
 // listLong prints one line per child. It reads the children in pages, so the output starts early even if there are millions.

@@ -68,7 +68,7 @@ func (env *Env) Done(document any) error { return env.Show(document, func() {}) 
 type List struct {
 	env   *Env
 	any   bool
-	held  []any     // table rows buffered until the column widths are known
+	held  []row     // table rows buffered until the column widths are known
 	since time.Time // when the first buffered row arrived
 	table *table    // has the column widths computed from the buffered rows
 }
@@ -93,10 +93,15 @@ func (l *List) Add(document any, text func()) error {
 		}
 		return printYAML(env.Out, []any{document}, true)
 	case env.Output == Table || env.Output != JSON && text == nil:
-		if len(l.held) == 0 {
+		r, err := rowOf(document)
+		if err != nil {
+			return err
+		}
+		if first {
 			l.since = time.Now()
 		}
-		if l.held = append(l.held, document); len(l.held) < heldRows && (l.table == nil || len(l.held) == 1) {
+		l.held = append(l.held, r)
+		if len(l.held) < heldRows {
 			return l.Tick()
 		}
 		return l.Flush()
@@ -125,11 +130,9 @@ func (l *List) Flush() error {
 	if len(l.held) == 0 {
 		return nil
 	}
-	rows, err := treeOf(rowsOf(l.held))
-	if err != nil {
-		return err
-	}
-	if l.held = l.held[:0]; l.table == nil {
+	rows := l.held
+	l.held = l.held[:0]
+	if l.table == nil {
 		l.table = newTable(rows, l.env.Columns)
 		l.table.header(l.env.Out)
 	} else {

@@ -1,8 +1,8 @@
 package commands
 
 import (
+	"bytes"
 	"cmp"
-	"fmt"
 	"io"
 	"regexp"
 	"slices"
@@ -26,6 +26,7 @@ const (
 // table prints rows in columns with a header. It has no borders, so that awk and cut can parse it.
 type table struct {
 	columns []column
+	buffer  bytes.Buffer // holds one line
 }
 
 type column struct {
@@ -36,16 +37,19 @@ type column struct {
 	maxWidth int  // the width at which values are truncated on a terminal; 0 means no limit
 }
 
-// rowsOf returns the table form of each document.
-func rowsOf(documents []any) []any {
-	rows := make([]any, len(documents))
-	for i, d := range documents {
-		rows[i] = d
-		if t, ok := d.(Tabular); ok {
-			rows[i] = t.Rows()
-		}
+// rowOf returns the table form of one document of a List.
+func rowOf(document any) (row, error) {
+	switch d := document.(type) {
+	case interface{ row() row }: // for long lists, in which the conversion through JSON would be most of the work
+		return d.row(), nil
+	case Tabular:
+		document = d.Rows()
 	}
-	return rows
+	tree, err := treeOf(document)
+	if err != nil {
+		return nil, err
+	}
+	return cellsOf(tree), nil
 }
 
 func (env *Env) printTable(document any) error {
@@ -61,7 +65,11 @@ func (env *Env) printTable(document any) error {
 }
 
 func (env *Env) printTree(tree *yaml.Node) {
-	rows, name := rowsIn(tree)
+	list, name := rowsIn(tree)
+	rows := make([]row, len(list.Content))
+	for i, element := range list.Content {
+		rows[i] = cellsOf(element)
+	}
 	t := newTable(rows, env.Columns)
 	if len(t.columns) == 0 && name != "" {
 		t.columns = []column{{name: name}}
@@ -121,8 +129,10 @@ type field struct {
 // The times in a Stat are formatted as dates.
 func fieldsOf(tree *yaml.Node, name string) []field {
 	if tree.Kind == yaml.ScalarNode {
-		if ms, err := strconv.ParseInt(tree.Value, 10, 64); err == nil && (strings.HasSuffix(name, "ctime") || strings.HasSuffix(name, "mtime")) {
-			tree = textNode(time.UnixMilli(ms).Format(time.RFC3339))
+		if strings.HasSuffix(name, "ctime") || strings.HasSuffix(name, "mtime") {
+			if ms, err := strconv.ParseInt(tree.Value, 10, 64); err == nil {
+				tree = textNode(time.UnixMilli(ms).Format(time.RFC3339))
+			}
 		}
 		return []field{{name, tree}}
 	}
@@ -145,34 +155,60 @@ func fieldsOf(tree *yaml.Node, name string) []field {
 // numberPattern matches a number with an optional sign and unit.
 var numberPattern = regexp.MustCompile(`^[-+]?[0-9]+(\.[0-9]+)?( B| [KMGTPE]iB)?$`)
 
-// cells returns a row's values by column name. Multiple values for one column are joined with commas.
-func cells(row *yaml.Node) (names []string, values map[string]string, numbers map[string]bool) {
-	values, numbers = map[string]string{}, map[string]bool{}
-	for _, f := range fieldsOf(row, "") {
-		value := text.Printable(f.value.Value)
-		if f.value.Tag == "!!null" || value == "" {
-			value = emptyCell
+// A row has at most one cell for each column.
+type row []cell
+
+// cell is a printable value.
+type cell struct {
+	column string
+	value  string
+	isText bool // the value is a string in JSON
+}
+
+func newCell(column, value string, isText bool) cell {
+	return cell{column, cmp.Or(text.Printable(value), emptyCell), isText}
+}
+
+// alignsRight reports whether the cell may be part of a numeric column.
+func (c cell) alignsRight() bool {
+	return !c.isText || c.value == emptyCell || numberPattern.MatchString(c.value)
+}
+
+// find returns the row's cell in a column, or nil.
+func (r row) find(column string) *cell {
+	for i := range r {
+		if r[i].column == column {
+			return &r[i]
 		}
-		if before, ok := values[f.name]; ok {
-			value = before + "," + value
-		} else {
-			names = append(names, f.name)
-		}
-		values[f.name] = value
-		numbers[f.name] = f.value.Tag != "!!str" || numberPattern.MatchString(value)
 	}
-	return names, values, numbers
+	return nil
+}
+
+// cellsOf returns a tree's values as a row. Multiple values for one column are joined with commas.
+func cellsOf(tree *yaml.Node) (r row) {
+	for _, f := range fieldsOf(tree, "") {
+		c := newCell(f.name, f.value.Value, f.value.Tag == "!!str")
+		if f.value.Tag == "!!null" {
+			c.value = emptyCell
+		}
+		if before := r.find(f.name); before != nil {
+			before.isText = c.isText
+			before.value += "," + c.value
+		} else {
+			r = append(r, c)
+		}
+	}
+	return r
 }
 
 // newTable derives the column names and widths from the rows and fits them to termWidth. A termWidth of 0 means that the output is not
 // a terminal.
-func newTable(rows *yaml.Node, termWidth int) *table {
+func newTable(rows []row, termWidth int) *table {
 	t := &table{}
-	for _, row := range rows.Content {
-		names, _, _ := cells(row)
-		for _, name := range names {
-			if !slices.ContainsFunc(t.columns, func(c column) bool { return c.name == name }) {
-				t.columns = append(t.columns, column{name: name, width: runewidth.StringWidth(name), numbers: true})
+	for _, r := range rows {
+		for _, cell := range r {
+			if !slices.ContainsFunc(t.columns, func(c column) bool { return c.name == cell.column }) {
+				t.columns = append(t.columns, column{name: cell.column, width: runewidth.StringWidth(cell.column), numbers: true})
 			}
 		}
 	}
@@ -181,15 +217,15 @@ func newTable(rows *yaml.Node, termWidth int) *table {
 }
 
 // measure widens the columns for additional rows, within termWidth.
-func (t *table) measure(rows *yaml.Node, termWidth int) {
-	for _, row := range rows.Content {
-		_, values, numbers := cells(row)
+func (t *table) measure(rows []row, termWidth int) {
+	for _, r := range rows {
 		for i := range t.columns {
 			c := &t.columns[i]
-			value, ok := values[c.name]
-			c.values = max(c.values, runewidth.StringWidth(value))
+			if cell := r.find(c.name); cell != nil {
+				c.values = max(c.values, runewidth.StringWidth(cell.value))
+				c.numbers = c.numbers && cell.alignsRight()
+			}
 			c.width = max(c.width, c.values)
-			c.numbers = c.numbers && (!ok || numbers[c.name] || value == emptyCell)
 		}
 	}
 	if termWidth > 0 {
@@ -238,19 +274,22 @@ func (t *table) header(w io.Writer) {
 	t.line(w, values)
 }
 
-func (t *table) rows(w io.Writer, rows *yaml.Node) {
-	for _, row := range rows.Content {
-		_, of, _ := cells(row)
-		values := make([]string, len(t.columns))
+func (t *table) rows(w io.Writer, rows []row) {
+	values := make([]string, len(t.columns))
+	for _, r := range rows {
 		for i, c := range t.columns {
-			values[i] = cmp.Or(of[c.name], emptyCell)
+			values[i] = emptyCell
+			if cell := r.find(c.name); cell != nil {
+				values[i] = cell.value
+			}
 		}
 		t.line(w, values)
 	}
 }
 
 func (t *table) line(w io.Writer, values []string) {
-	var b strings.Builder
+	b := &t.buffer
+	b.Reset()
 	for i, c := range t.columns {
 		value := values[i]
 		if c.maxWidth > 0 {
@@ -258,13 +297,15 @@ func (t *table) line(w io.Writer, values []string) {
 		}
 		space := strings.Repeat(" ", max(c.width-runewidth.StringWidth(value), 0))
 		if c.numbers {
-			b.WriteString(space + value)
-		} else if b.WriteString(value); i < len(t.columns)-1 {
 			b.WriteString(space)
+			space = ""
 		}
+		b.WriteString(value)
 		if i < len(t.columns)-1 {
+			b.WriteString(space)
 			b.WriteString(columnGap)
 		}
 	}
-	fmt.Fprintln(w, b.String())
+	b.WriteByte('\n')
+	_, _ = b.WriteTo(w) // as for printf, the output reports its own errors
 }

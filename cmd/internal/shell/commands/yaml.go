@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -35,20 +36,17 @@ func readTree(d *json.Decoder) (*yaml.Node, error) {
 		if n.Kind, n.Tag = yaml.SequenceNode, "!!seq"; v == '{' {
 			n.Kind, n.Tag = yaml.MappingNode, "!!map"
 		}
-		for i := 0; d.More(); i++ { // keys are separate nodes, as in yaml.Node
+		for d.More() { // keys are separate nodes, as in yaml.Node
 			inner, err := readTree(d)
 			if err != nil {
 				return nil, err
-			}
-			if v == '{' && i%2 == 0 && inner.Style == yaml.LiteralStyle {
-				inner.Style = yaml.DoubleQuotedStyle
 			}
 			n.Content = append(n.Content, inner)
 		}
 		_, err = d.Token()
 		return n, err
 	case string:
-		n.Kind, n.Tag, n.Value, n.Style = yaml.ScalarNode, "!!str", v, styleOf(v)
+		n.Kind, n.Tag, n.Value = yaml.ScalarNode, "!!str", v
 	case json.Number:
 		n.Kind, n.Tag, n.Value = yaml.ScalarNode, "!!int", v.String()
 		if _, err := v.Int64(); err != nil {
@@ -62,10 +60,21 @@ func readTree(d *json.Decoder) (*yaml.Node, error) {
 	return n, nil
 }
 
-// otherType matches the plain scalars that some reader does not take for a string. The encoder knows only the rules of YAML 1.2, but
+// isOtherType reports whether some reader does not take a plain scalar for a string. The encoder knows only the rules of YAML 1.2, but
 // PyYAML, SnakeYAML and Ruby follow YAML 1.1 (https://yaml.org/type/), each with its own extensions.
+func isOtherType(s string) bool {
+	if s != "" && (isLetter(s[0]) || s[0] == '/') {
+		return slices.ContainsFunc(reservedWords, func(word string) bool { return strings.EqualFold(s, word) })
+	}
+	return otherType.MatchString(s)
+}
+
+func isLetter(c byte) bool { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') }
+
+var reservedWords = []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
+
 var otherType = regexp.MustCompile(`^(?i:` + strings.Join([]string{
-	`y|n|yes|no|on|off|true|false|null|~|=|<<`,
+	`~|=|<<`,
 	`[-+]?\.(inf|nan)`,
 	`[-+]?0[box][0-9a-f_,]+`,
 	`[-+]?([0-9_][0-9_,]*(:[0-9_]+)*(\.[0-9._]*)?|\.[0-9._]*)(e[-+]?[0-9]+)?`, // includes base 60, as in 1:30
@@ -73,13 +82,26 @@ var otherType = regexp.MustCompile(`^(?i:` + strings.Join([]string{
 	`:.+`, // a symbol in Ruby
 }, "|") + `)$`)
 
+// setStyles selects the style of each string in a tree.
+func setStyles(n *yaml.Node) {
+	if n.Tag == "!!str" {
+		n.Style = styleOf(n.Value)
+	}
+	for i, inner := range n.Content {
+		setStyles(inner)
+		if n.Kind == yaml.MappingNode && i%2 == 0 && inner.Style == yaml.LiteralStyle { // a key cannot be a block
+			inner.Style = yaml.DoubleQuotedStyle
+		}
+	}
+}
+
 // styleOf returns a style in which every reader reads text back unchanged. The zero style leaves the choice to the encoder, which
 // quotes text that contains YAML syntax. Control characters need double quotes, because their escapes are valid only there.
 func styleOf(s string) yaml.Style {
 	switch {
 	case strings.Contains(s, "\n") && readsAsBlock(s):
 		return yaml.LiteralStyle
-	case text.Printable(s) != s, otherType.MatchString(s):
+	case text.Printable(s) != s, isOtherType(s):
 		return yaml.DoubleQuotedStyle
 	}
 	return 0
@@ -102,8 +124,11 @@ func printYAML(w io.Writer, value any, part bool) error {
 	if err != nil {
 		return err
 	}
-	out, err := yaml.Dump(tree, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
-	if err != nil {
+	setStyles(tree)
+	var out []byte
+	if isSimple(tree) {
+		out = appendSimple(nil, tree, "")
+	} else if out, err = encodeYAML(tree); err != nil {
 		return err
 	}
 	if !part {
@@ -111,4 +136,8 @@ func printYAML(w io.Writer, value any, part bool) error {
 	}
 	_, err = w.Write(out)
 	return err
+}
+
+func encodeYAML(tree *yaml.Node) ([]byte, error) {
+	return yaml.Dump(tree, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
 }
