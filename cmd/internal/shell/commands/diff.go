@@ -118,13 +118,13 @@ func (d *difference) same() bool {
 		return true
 	}
 	a, b, ok := d.documents()
-	return ok && a == b
+	return ok && bytes.Equal(a, b)
 }
 
 // documents returns both values as canonical JSON. ok is false unless semantic comparison is on and both are JSON.
-func (d *difference) documents() (a, b string, ok bool) {
+func (d *difference) documents() (a, b []byte, ok bool) {
 	if !d.semantic {
-		return "", "", false
+		return nil, nil, false
 	}
 	a, okA := canonicalJSON(d.a)
 	b, okB := canonicalJSON(d.b)
@@ -136,7 +136,8 @@ func (d *difference) text() string {
 	nameA := text.Printable(d.nameA)
 	nameB := text.Printable(d.nameB)
 	if a, b, ok := d.documents(); ok {
-		return udiff.Unified(nameA, nameB, a, b)
+		linesA, linesB := jsonLines(a, b)
+		return udiff.Unified(nameA, nameB, linesA, linesB)
 	}
 	switch {
 	case len(d.a) == 0 && len(d.b) == 0:

@@ -184,7 +184,7 @@ func (c *comparison) fingerprint(n *subtree.Node) nodeFingerprint {
 	}
 	if c.semantic {
 		if text, ok := canonicalJSON(n.Data); ok {
-			k.sum = sha256.Sum256([]byte(text))
+			k.sum = sha256.Sum256(text)
 		}
 	}
 	if c.acl {
