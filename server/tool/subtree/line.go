@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -114,6 +115,16 @@ func newNodeLine(n *Node) nodeLine {
 
 // parseLine parses one line. The error identifies the field or column.
 func parseLine(text []byte) (*anyLine, error) {
+	var l anyLine
+	if jsonv2.Unmarshal(text, &l, jsonv2.RejectUnknownMembers(true)) == nil {
+		return &l, nil
+	}
+	return parseEditedLine(text)
+}
+
+// parseEditedLine is slower than parseLine, because it reads the text three times. It also accepts repeated fields, names in any case and
+// unpaired surrogates, and explains what it refuses.
+func parseEditedLine(text []byte) (*anyLine, error) {
 	if !utf8.Valid(text) {
 		return nil, errors.New("the line is not valid UTF-8: save the file as UTF-8, and put binary values in dataBase64")
 	}
@@ -272,6 +283,11 @@ func (m timestamp) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON implements json.Unmarshaler. It also accepts numbers and other time zones.
 func (m *timestamp) UnmarshalJSON(text []byte) error {
+	var t time.Time
+	if text[0] == '"' && t.UnmarshalJSON(text) == nil { // the form that Export writes needs no search for its layout
+		*m = timestamp(t.UnixMilli())
+		return nil
+	}
 	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 		*m = timestamp(n)
 		return nil
