@@ -6,15 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"strconv"
 	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
 )
-
-// maxConflictDelay limits the random delay after a conflict with another client.
-const maxConflictDelay = 50 * time.Millisecond
 
 // WithSharedCount makes a Counter store 4 bytes, like Curator's SharedCount and Kazoo's Counter with support_curator.
 func WithSharedCount() Option {
@@ -73,7 +69,8 @@ func (c *Counter) update(ctx context.Context, fresh bool, change counterChange) 
 		return 0, false, err
 	}
 	defer c.writing.leave()
-	for delay := time.Millisecond; ; delay = min(2*delay, maxConflictDelay) {
+	for losses := 1; ; losses++ {
+		start := time.Now()
 		s, old, stat, err := c.read(ctx, fresh)
 		if err != nil {
 			return 0, false, err
@@ -88,7 +85,7 @@ func (c *Counter) update(ctx context.Context, fresh bool, change counterChange) 
 		case !conflict:
 			return value, true, nil
 		}
-		if err := sleepFor(ctx, rand.N(delay)); err != nil {
+		if err := backOff(ctx, losses, time.Since(start)); err != nil {
 			return 0, false, err
 		}
 	}

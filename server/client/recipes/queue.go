@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -128,12 +129,14 @@ func (q *Queue) Take(ctx context.Context) (item *Item, err error) {
 
 // takeAvailable returns nil if a new listing shows no available item.
 func (q *Queue) takeAvailable(ctx context.Context, s *client.Client) (*Item, error) {
-	for {
+	for losses := 0; ; {
 		name, listed, err := q.backlog.next(ctx, s)
 		if name == "" {
 			return nil, err
 		}
-		switch item, err := q.reserve(ctx, s, name, listed); {
+		start := time.Now()
+		item, err := q.reserve(ctx, s, name, listed)
+		switch {
 		case err == nil:
 			return item, nil
 		case !errors.Is(err, errUnavailable):
@@ -141,5 +144,15 @@ func (q *Queue) takeAvailable(ctx context.Context, s *client.Client) (*Item, err
 			return nil, err
 		}
 		q.backlog.missed()
+		if !errors.Is(err, errTaken) {
+			continue
+		}
+		losses++
+		if err := backOff(ctx, losses, time.Since(start)); err != nil {
+			return nil, err
+		}
+		if err := q.backlog.overtake(ctx, s); err != nil {
+			return nil, err
+		}
 	}
 }

@@ -66,13 +66,20 @@ func (b *backlog) next(ctx context.Context, s *client.Client) (name string, list
 func (b *backlog) pop() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.names) == 0 || b.misses <= 0 || time.Now().After(b.expires) {
-		b.names = nil
+	if len(b.current()) == 0 {
 		return ""
 	}
 	name := b.names[0]
 	b.names = b.names[1:]
 	return name
+}
+
+// current returns the cached names, unless they are due for a new listing. The caller must hold b.mu.
+func (b *backlog) current() []string {
+	if b.misses <= 0 || time.Now().After(b.expires) {
+		b.names = nil
+	}
+	return b.names
 }
 
 func (b *backlog) missed() {

@@ -26,6 +26,9 @@ const itemWatchDelay = 10 * time.Millisecond
 // errUnavailable means that Take must try another item.
 var errUnavailable = errors.New("the item is gone, taken or unusable")
 
+// errTaken is the errUnavailable of an item that another consumer has locked or removed.
+var errTaken = fmt.Errorf("another consumer was faster: %w", errUnavailable)
+
 // An Item is a queue entry that is reserved for the caller, with the guarantees of a Hold. The caller must call Release unless Ack has
 // succeeded; deferring Release does that. All methods may be called from any goroutine.
 type Item struct {
@@ -117,7 +120,7 @@ func (it *Item) createLock(ctx context.Context) error {
 			case errors.Is(err, client.ErrNodeExists) && failedAt(err, it.hold.node):
 				return nil // an attempt whose reply was lost has succeeded
 			case errors.Is(err, client.ErrNodeExists), errors.Is(err, client.ErrNoNode):
-				return errUnavailable
+				return errTaken
 			case failedAt(err, it.Path()) && isRefusal(ctx, s, err):
 				return it.skip(client.Stat{}, err)
 			default:
