@@ -31,6 +31,9 @@ type Service struct {
 	stale    bool
 	revision int  // counts the changes of entries and stale
 	turn     uint // position of the round robin
+
+	candidates []*Instance // the instances that pick chooses from; nil if they must be selected again
+	reselectAt time.Time   // when the first skipped instance becomes a candidate again; zero if none is skipped
 }
 
 // serviceEntry is one node of a service.
@@ -136,6 +139,7 @@ func (s *Service) ReportFailure(instance Instance, skipFor time.Duration) {
 	defer s.mu.Unlock()
 	if e := s.entries[instance.ID]; e != nil {
 		e.skipUntil = time.Now().Add(skipFor)
+		s.candidates = nil
 	}
 }
 
@@ -143,19 +147,34 @@ func (s *Service) pick(choose func(n uint) uint) (Instance, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.refresh()
-	now := time.Now()
-	for _, skipFailed := range []bool{true, false} {
-		candidates := make([]*Instance, 0, 64)
-		for _, e := range s.sorted {
-			if e.instance != nil && !e.instance.Disabled && (!skipFailed || !e.skipUntil.After(now)) {
-				candidates = append(candidates, e.instance)
+	if s.candidates == nil || (!s.reselectAt.IsZero() && !s.reselectAt.After(time.Now())) {
+		s.selectCandidates(time.Now())
+	}
+	if len(s.candidates) == 0 {
+		return Instance{}, describe("pick an instance of", s.cache.mirror.path, ErrNoInstances)
+	}
+	return *s.candidates[choose(uint(len(s.candidates)))], nil
+}
+
+// selectCandidates selects the enabled instances that are not skipped, or else those that are. The caller must hold s.mu.
+func (s *Service) selectCandidates(now time.Time) {
+	var skipped []*Instance
+	s.candidates, s.reselectAt = make([]*Instance, 0, len(s.sorted)), time.Time{}
+	for _, e := range s.sorted {
+		switch {
+		case e.instance == nil || e.instance.Disabled:
+		case e.skipUntil.After(now):
+			skipped = append(skipped, e.instance)
+			if s.reselectAt.IsZero() || e.skipUntil.Before(s.reselectAt) {
+				s.reselectAt = e.skipUntil
 			}
-		}
-		if len(candidates) > 0 {
-			return *candidates[choose(uint(len(candidates)))], nil
+		default:
+			s.candidates = append(s.candidates, e.instance)
 		}
 	}
-	return Instance{}, describe("pick an instance of", s.cache.mirror.path, ErrNoInstances)
+	if len(s.candidates) == 0 {
+		s.candidates = append(s.candidates, skipped...)
+	}
 }
 
 func (s *Service) list() (list InstanceList, revision int, changed <-chan struct{}) {
@@ -211,6 +230,7 @@ func (s *Service) reload() {
 	}
 	s.entries, s.stale, s.changed = entries, stale, changed
 	s.sorted = slices.SortedFunc(maps.Values(entries), func(a, b *serviceEntry) int { return cmp.Compare(a.name, b.name) })
+	s.candidates = nil
 	if differs {
 		s.revision++
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
 	"github.com/troupekeeper/troupe/server/client/recipes"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func (f *fixture) service(c *clienttest.Client) *recipes.Service {
@@ -97,6 +98,30 @@ func TestServiceBalancesAndSkipsFailedInstances(t *testing.T) {
 	f.create("/services/api/b", `{"name":"api","port":81}`, client.Ephemeral)
 	f.untilList(s, func(l recipes.InstanceList) bool { return l.Instances[1].Port == 81 })
 	want(map[string]int{"a": 3, "b": 3})
+}
+
+func TestPickDoesNotAllocate(t *testing.T) {
+	f := &fixture{T: t, ctx: t.Context(), ensemble: clienttest.Start(t, 1)} // AllocsPerRun excludes parallel tests
+	f.admin = f.session(f.dial())
+	for _, id := range numbered(1, 100) {
+		f.addInstance(id)
+	}
+	s := f.service(f.dial())
+	s.ReportFailure(recipes.Instance{ID: "1"}, time.Hour)
+	if n := testing.AllocsPerRun(100_000, func() { _, _ = s.Pick() }); n > 0 {
+		t.Fatalf("Pick takes %v allocations", n)
+	}
+}
+
+func TestFailedInstanceIsPickedAgainAfterItsTime(t *testing.T) {
+	f := newFixture(t)
+	f.addInstance("a")
+	f.addInstance("b")
+	f.addInstance("c")
+	s := f.service(f.dial())
+	s.ReportFailure(recipes.Instance{ID: "a"}, time.Hour)
+	s.ReportFailure(recipes.Instance{ID: "b"}, 20*time.Millisecond)
+	servertest.Eventually(t, "b is picked again", func() bool { return maps.Equal(f.picks(s.Pick, 2), map[string]int{"b": 1, "c": 1}) })
 }
 
 func TestServiceKeepsItsLastListWhileDisconnected(t *testing.T) {
