@@ -52,6 +52,7 @@ func (s *side) place(path string) string {
 
 // nodeFingerprint is the information kept about each node of side a.
 type nodeFingerprint struct {
+	raw  [sha256.Size]byte // hash of the data
 	sum  [sha256.Size]byte // hash of the data, or of its canonical JSON
 	acl  [sha256.Size]byte
 	data value // with -u
@@ -146,7 +147,7 @@ func (env *Env) openSide(ctx context.Context, text string, s *survey, seen *int,
 func (c *comparison) run(ctx context.Context, a, b *side) error {
 	err := a.source.Nodes(ctx, func(n *subtree.Node) error {
 		if !n.Owner.IsEphemeral() {
-			c.nodes[n.Path] = c.fingerprint(n)
+			c.nodes[n.Path] = c.fingerprint(n, nodeFingerprint{})
 		}
 		return nil
 	})
@@ -159,7 +160,7 @@ func (c *comparison) run(ctx context.Context, a, b *side) error {
 		if n.Owner.IsEphemeral() {
 			return nil
 		}
-		now := c.fingerprint(n)
+		now := c.fingerprint(n, was)
 		switch {
 		case !there:
 			c.add(onlyB, n.Path, nil, &now, a, b)
@@ -177,12 +178,16 @@ func (c *comparison) run(ctx context.Context, a, b *side) error {
 	return nil
 }
 
-func (c *comparison) fingerprint(n *subtree.Node) nodeFingerprint {
-	k := nodeFingerprint{sum: sha256.Sum256(append([]byte{1}, n.Data...))}
+// fingerprint describes a node. It does not parse data that equals that of other, the same node on the other side.
+func (c *comparison) fingerprint(n *subtree.Node, other nodeFingerprint) nodeFingerprint {
+	k := nodeFingerprint{raw: sha256.Sum256(append([]byte{1}, n.Data...))}
 	if n.Data == nil {
-		k.sum = sha256.Sum256(nil) // null data differs from empty data
+		k.raw = sha256.Sum256(nil) // null data differs from empty data
 	}
-	if c.semantic {
+	k.sum = k.raw
+	if k.raw == other.raw {
+		k.sum = other.sum
+	} else if c.semantic {
 		if text, ok := canonicalJSON(n.Data); ok {
 			k.sum = sha256.Sum256(text)
 		}
