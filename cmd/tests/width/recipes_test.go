@@ -18,30 +18,30 @@ import (
 const turns = 10
 
 var recipeRows = []row{
-	{"recipes/Mutex", contenders, connected, contend(lock), namesAll},
-	{"recipes/RWMutex", contenders, connected, contend(readOrWrite), namesAll},
-	{"recipes/Semaphore", contenders, connected, contend(acquire), namesAll},
-	{"recipes/Election", contenders, connected, contend(campaign), namesAll},
-	{"recipes/DoubleBarrier", contenders, connected, contend(enterAndLeave), namesAll},
+	{"recipes/Mutex", contenders, connected, contend(lock), counted},
+	{"recipes/RWMutex", contenders, connected, contend(readOrWrite), counted},
+	{"recipes/Semaphore", contenders, connected, contend(acquire), counted},
+	{"recipes/Election", contenders, connected, contend(campaign), counted},
+	{"recipes/DoubleBarrier", contenders, connected, contend(enterAndLeave), counted},
 	{"recipes/Counter", contenders, connected, contend(add), hasCounted},
-	{"recipes/Group", contenders, connected, contend(joinGroup), namesAll},
+	{"recipes/Group", contenders, connected, contend(joinGroup), counted},
 	{"recipes/Queue/consumers", contenders, connected.then(fillQueue(turns)), contend(consumeTurns), isDrained},
 	{"recipes/Queue/items", 100, empty.then(fillQueue(1)), drain, isDrained},
 	{"recipes/Cache", nodes, flat, loadCache, counted},
 	{"recipes/Service/Pick", 100, empty.then(registerInstances), pickInstances, namesAll},
 }
 
-// contend returns a step in which all sessions use a recipe concurrently. Its output names those that have finished.
+// contend returns a step in which all sessions use a recipe concurrently. It fails if any of them does, and returns their number.
 func contend(use func(f *fixture, i int) error) func(*fixture) string {
 	return func(f *fixture) string {
-		finished, errs := make([]string, f.n), make([]error, f.n)
+		errs := make([]error, f.n)
 		var all sync.WaitGroup
 		for i := range f.n {
-			all.Go(func() { finished[i], errs[i] = f.names[i], use(f, i) })
+			all.Go(func() { errs[i] = use(f, i) })
 		}
 		all.Wait()
 		f.ok(errors.Join(errs...))
-		return strings.Join(finished, " ")
+		return fmt.Sprint(len(errs))
 	}
 }
 

@@ -159,7 +159,8 @@ func (s *Service) pick(choose func(n uint) uint) (Instance, error) {
 // selectCandidates selects the enabled instances that are not skipped, or else those that are. The caller must hold s.mu.
 func (s *Service) selectCandidates(now time.Time) {
 	var skipped []*Instance
-	s.candidates, s.reselectAt = make([]*Instance, 0, len(s.sorted)), time.Time{}
+	s.candidates = make([]*Instance, 0, len(s.sorted))
+	s.reselectAt = time.Time{}
 	for _, e := range s.sorted {
 		switch {
 		case e.instance == nil || e.instance.Disabled:

@@ -23,24 +23,26 @@ func numbered(first, last int) (items []string) {
 
 func TestConsumerFailsOnceForAllItemsThatOthersHaveTaken(t *testing.T) {
 	inBothLayouts(t, func(f *fixture, opts ...recipes.Option) {
-		var failures atomic.Int64
-		hooks := client.Hooks{Request: func(op messages.OpCode, _ time.Duration, _ client.Outcome, err error) {
-			if op == messages.OpMulti && err != nil {
-				failures.Add(1)
+		var attempts atomic.Int64
+		count := func(op messages.OpCode) error {
+			if op == messages.OpMulti {
+				attempts.Add(1)
 			}
-		}}
-		q := recipes.NewQueue(f.ensemble.Dial(f.T, client.Options{Timeout: time.Minute, Hooks: hooks}).Conn, "/q", opts...)
+			return nil
+		}
+		q := recipes.NewQueue(f.ensemble.Dial(f.T, client.Options{Timeout: time.Minute, BeforeWrite: count}).Conn, "/q", opts...)
 		rival := recipes.NewQueue(f.dial().Conn, "/q", opts...)
 		f.put(rival, numbered(0, 24)...)
 		f.consume(q, "0")
 		f.consume(rival, numbered(1, 18)...)
 		f.take(rival, "19")
 		f.take(rival, "20")
-		failures.Store(0)
-		f.consume(q, numbered(21, 24)...)
-		if n := failures.Load(); n > 1 { // there is none if the listing has expired
-			f.Fatalf("%d attempts have failed", n)
+		attempts.Store(0)
+		f.take(q, "21")
+		if n := attempts.Load(); n < 1 || n > 2 { // no attempt fails if the listing has expired
+			f.Fatalf("the item took %d attempts, want 1 or 2", n)
 		}
+		f.consume(q, numbered(22, 24)...)
 	})
 }
 
@@ -71,7 +73,8 @@ func TestConsumerThatLosesRepeatedlyTakesTheOldestItem(t *testing.T) {
 func TestOrderSurvivesALostReplyAboutTakenItems(t *testing.T) {
 	f := newFixture(t)
 	c := f.dial()
-	q, rival := recipes.NewQueue(c.Conn, "/q"), recipes.NewQueue(f.dial().Conn, "/q")
+	q := recipes.NewQueue(c.Conn, "/q")
+	rival := recipes.NewQueue(f.dial().Conn, "/q")
 	f.put(q, numbered(0, 6)...)
 	f.consume(q, "0")
 	f.consume(rival, "1", "2", "3")
@@ -82,7 +85,8 @@ func TestOrderSurvivesALostReplyAboutTakenItems(t *testing.T) {
 
 func TestOrderSurvivesAPurgeBeforeAFailedAttempt(t *testing.T) {
 	f := newFixture(t)
-	q, rival := recipes.NewQueue(f.dial().Conn, "/q"), recipes.NewQueue(f.dial().Conn, "/q")
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	rival := recipes.NewQueue(f.dial().Conn, "/q")
 	f.put(q, "old", "old", "old", "old")
 	f.consume(q, "old")
 	f.purge("/q")

@@ -17,7 +17,8 @@ import (
 // TestACLRewriteFollowsOtherClients changes nodes between the read and the write of their ACL.
 func TestACLRewriteFollowsOtherClients(t *testing.T) {
 	m := start(t)
-	other, ctx := login(m, ""), t.Context()
+	other := login(m, "")
+	ctx := t.Context()
 	const leaves = 600 // several groups
 	for i := range leaves {
 		create(t, other, fmt.Sprintf("/app/wide/%d", i), nil, client.CreateOptions{Parents: true})

@@ -76,7 +76,8 @@ func (r *ACLRewrite) runGroup(ctx context.Context, group []*rewritten) error {
 		request: func(_ *rewritten, path string) client.Record { return jute.Path(path) },
 		reply: func(n *rewritten, d *jute.Decoder) {
 			current := jute.DecodeACLReply(d)
-			n.acl, n.stat = r.ACL(n.path, current.ACL, n.parent, current.Stat), current.Stat
+			n.stat = current.Stat
+			n.acl = r.ACL(n.path, current.ACL, n.parent, current.Stat)
 			n.changed = !slices.Equal(n.acl, current.ACL)
 		},
 	}

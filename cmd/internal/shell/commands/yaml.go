@@ -46,7 +46,7 @@ func readTree(d *json.Decoder) (*yaml.Node, error) {
 		_, err = d.Token()
 		return n, err
 	case string:
-		n.Kind, n.Tag, n.Value = yaml.ScalarNode, "!!str", v
+		n = textNode(v)
 	case json.Number:
 		n.Kind, n.Tag, n.Value = yaml.ScalarNode, "!!int", v.String()
 		if _, err := v.Int64(); err != nil {
