@@ -62,17 +62,16 @@ func (a *speculatingActor) receive(ctx actor.Context, msg any) {
 }
 
 // step handles waiting messages and requests until a speculation has to wait for the stages. The messages come first, so that the backlog
-// has the requests of all sessions. Only a leadership transfer waits for the requests before it.
+// has the requests of all sessions.
 func (a *speculatingActor) step(ctx actor.Context) {
 	for !a.starting && a.unanswered == 0 {
-		ready := !a.backlog.empty() && !a.postpones()
 		switch {
-		case ready && (len(a.waiting) == 0 || a.waiting[0] == stage.HoldPrep{}):
-			a.begin(ctx)
 		case len(a.waiting) > 0:
 			msg := a.waiting[0]
 			a.waiting = a.waiting[1:]
 			a.take(ctx, msg)
+		case !a.backlog.empty() && !a.postpones():
+			a.begin(ctx)
 		default:
 			a.waiting = nil
 			return

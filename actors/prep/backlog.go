@@ -7,13 +7,18 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// backlog holds requests until a speculation that contains them is accepted. While they all fit into one speculation, they keep their order
-// of arrival. Otherwise the sessions take turns, one request each. A stage that is slow for one session's requests thus delays another
-// session by a few speculations, however many requests the first has sent. The order within a session never changes.
+// backlog holds requests until a speculation that contains them is accepted. Once they exceed one speculation, or an owner changes, the
+// sessions take turns, one request each, until the backlog is empty. A stage that is slow for one session's requests thus delays another
+// session by a few speculations, however many requests the first has sent. Two orders never change:
+//
+//   - The order within a session, including its changes of owner.
+//   - No request overtakes one of the server itself. A codec's record thus precedes the first encoded write, and the end of a stage's old
+//     session precedes the writes of its next one.
 type backlog struct {
-	arrived engine.FIFO[backlogEntry] // newer than all entries in lines
+	first   []backlogEntry // the server's requests, each after the earlier entries of its session; the first is always a request
 	lines   map[messages.SessionID]*line
-	turns   list.List // of *line; the first is next
+	turns   list.List                 // of *line; the first is next, once the field first is empty
+	arrived engine.FIFO[backlogEntry] // newer than all other entries
 }
 
 // line holds the entries of one session. The first is always a request.
@@ -29,20 +34,26 @@ type backlogEntry struct {
 	move    *messages.SessionOwnership // nil for a request
 }
 
-func (b *backlog) empty() bool { return b.arrived.Len() == 0 && len(b.lines) == 0 }
+func (b *backlog) empty() bool { return b.arrived.Len() == 0 && !b.takesTurns() }
+
+func (b *backlog) takesTurns() bool { return len(b.first) > 0 || len(b.lines) > 0 }
 
 func (b *backlog) add(r messages.Request, sentUs int64) {
 	b.arrived.Add(backlogEntry{request: r, sentUs: sentUs})
 }
 
-// follow queues a change of owner after the requests of its session. It returns false if there are none.
+// follow queues a change of owner after the requests of its session. It returns false if there can be none.
 func (b *backlog) follow(m *messages.SessionOwnership) bool {
 	b.sortIntoLines()
-	l, ok := b.lines[m.Session]
-	if ok {
+	switch l := b.lines[m.Session]; {
+	case l != nil:
 		l.entries = append(l.entries, backlogEntry{move: m})
+	case len(b.first) > 0:
+		b.first = append(b.first, backlogEntry{move: m})
+	default:
+		return false
 	}
-	return ok
+	return true
 }
 
 func (b *backlog) sortIntoLines() {
@@ -57,19 +68,36 @@ func (b *backlog) sortIntoLines() {
 			b.lines[e.request.Session] = l
 		}
 		l.entries = append(l.entries, e)
+		if e.request.Conn == 0 {
+			b.first = append(b.first, l.entries...)
+			b.endLine(e.request.Session)
+		}
 	}
 	b.arrived.Drop(b.arrived.Len())
 }
 
+func (b *backlog) endLine(session messages.SessionID) {
+	b.turns.Remove(b.lines[session].turn)
+	delete(b.lines, session)
+}
+
 // next returns copies of the next requests, at most n, without removing them.
 func (b *backlog) next(n int) []messages.Request {
-	if len(b.lines) > 0 || b.arrived.Len() > n {
-		b.sortIntoLines()
-		return b.nextInTurns(n)
+	if !b.takesTurns() && b.arrived.Len() <= n {
+		return leadingRequests(b.arrived.Items(), n)
 	}
-	requests := make([]messages.Request, b.arrived.Len())
-	for i := range requests {
-		requests[i] = b.arrived.Items()[i].request
+	b.sortIntoLines()
+	if len(b.first) > 0 {
+		return leadingRequests(b.first, n)
+	}
+	return b.nextInTurns(n)
+}
+
+// leadingRequests returns at most n requests that precede the first change of owner.
+func leadingRequests(entries []backlogEntry, n int) []messages.Request {
+	requests := make([]messages.Request, 0, min(n, len(entries)))
+	for i := 0; i < cap(requests) && entries[i].move == nil; i++ {
+		requests = append(requests, entries[i].request)
 	}
 	return requests
 }
@@ -92,7 +120,7 @@ func (b *backlog) nextInTurns(n int) (requests []messages.Request) {
 // remove removes requests, which must be a prefix of the last result of next, and the changes of owner that have waited for them. It calls
 // removed for each entry.
 func (b *backlog) remove(requests []messages.Request, removed func(*backlogEntry)) {
-	if len(b.lines) == 0 {
+	if !b.takesTurns() {
 		for i := range requests {
 			removed(&b.arrived.Items()[i])
 		}
@@ -100,18 +128,28 @@ func (b *backlog) remove(requests []messages.Request, removed func(*backlogEntry
 		return
 	}
 	for i := range requests {
-		session := requests[i].Session
-		l := b.lines[session]
-		for first := true; first || (len(l.entries) > 0 && l.entries[0].move != nil); first = false {
-			removed(&l.entries[0])
-			l.entries[0] = backlogEntry{}
-			l.entries = l.entries[1:]
+		if len(b.first) > 0 {
+			b.first = removeRequest(b.first, removed)
+			continue
 		}
+		l := b.lines[requests[i].Session]
+		l.entries = removeRequest(l.entries, removed)
 		if len(l.entries) > 0 {
 			b.turns.MoveToBack(l.turn)
 		} else {
-			b.turns.Remove(l.turn)
-			delete(b.lines, session)
+			b.endLine(requests[i].Session)
+		}
+	}
+}
+
+// removeRequest removes the first entry and the changes of owner that directly follow it, and returns the rest.
+func removeRequest(entries []backlogEntry, removed func(*backlogEntry)) []backlogEntry {
+	for {
+		removed(&entries[0])
+		entries[0] = backlogEntry{}
+		entries = entries[1:]
+		if len(entries) == 0 || entries[0].move == nil {
+			return entries
 		}
 	}
 }

@@ -14,7 +14,7 @@ func TestBacklog(t *testing.T) {
 	add := func(sessions ...messages.SessionID) {
 		for _, session := range sessions {
 			xid++
-			b.add(messages.Request{Session: session, Xid: xid}, 0)
+			b.add(messages.Request{Conn: messages.ConnID(session), Session: session, Xid: xid}, 0)
 		}
 	}
 	// round speculates on a window of requests, and accepts some of them.
@@ -47,6 +47,17 @@ func TestBacklog(t *testing.T) {
 	round(9, 2, "3 7 4")
 	round(9, 1, "4 move")
 	round(9, 1, "8")
+
+	add(1, 1, 2, 0, 0, 2) // 12 and 13 are the server's
+	xid++
+	b.add(messages.Request{Session: 2, Xid: xid}, 0) // the server closes the session
+	add(3)
+	round(2, 1, "12 13")
+	if !b.follow(&messages.SessionOwnership{Session: 2}) {
+		t.Fatal("a change of owner has overtaken its session's requests")
+	}
+	round(9, 4, "13 11 14 15 move")
+	round(9, 3, "9 16 10")
 	if !b.empty() {
 		t.Error("the backlog is not empty")
 	}
