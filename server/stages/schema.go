@@ -127,7 +127,7 @@ func (s *schemaStage) Handle(batch []custom.Item) []custom.Item {
 func (s *schemaStage) refresh(next *custom.Item) {
 	applied := s.env.LastZxid()
 	if s.loaded {
-		s.loadErr = s.loadUnsettled(s.env.TreeBefore(next))
+		s.loadErr = s.loadUnsettled(next, applied)
 	} else {
 		s.loadErr = s.loadAll()
 	}
@@ -156,8 +156,14 @@ func (s *schemaStage) loadAll() error {
 	return nil
 }
 
-func (s *schemaStage) loadUnsettled(tree custom.View) error {
+// loadUnsettled reads a node for the last time from the committed tree, because the view before an item includes the writes of its batch
+// that an earlier stage has rejected. The server repeats the batch in that case.
+func (s *schemaStage) loadUnsettled(next *custom.Item, applied messages.Zxid) error {
 	for _, node := range slices.Sorted(maps.Keys(s.unsettled)) {
+		tree := s.env.Committed()
+		if s.unsettled[node] > applied {
+			tree = s.env.TreeBefore(next)
+		}
 		if n, ok := tree.Node(node); !ok || messages.ParentPath(node) != s.dir {
 			s.rules.remove(node)
 		} else if err := s.load(n); err != nil {

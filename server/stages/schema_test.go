@@ -153,6 +153,30 @@ func TestSchemaAppliesToPipelinedWritesOnlyIfItsOwnWriteSucceeds(t *testing.T) {
 	}
 }
 
+func TestSchemaThatAnEarlierStageRejectsNeverApplies(t *testing.T) {
+	for seed := range uint64(8) {
+		s := stagetest.New(t, stagetest.Options{Seed: seed}, schemaVeto, stages.Schema())
+		c := withIntegerRule(t, s.Connect())
+		for _, batch := range [][][2]string{
+			{{schemaNode, typeRule("/a", "string")}},
+			{{schemaNode, typeRule("/a", "boolean")}, {"/a", `"x"`}},
+			{{"/a", "true"}},
+		} {
+			for _, w := range batch {
+				c.Ask(messages.OpSetData, (&jute.SetDataRequest{Path: w[0], Data: []byte(w[1]), Version: -1}).Append(nil))
+			}
+			s.Settle()
+		}
+		var got []messages.ErrCode
+		for _, reply := range c.Take() {
+			got = append(got, reply.Err)
+		}
+		if want := []messages.ErrCode{accepted, messages.ErrNoAuth, accepted, invalid}; !slices.Equal(got, want) {
+			t.Errorf("seed %d: got %v, want %v", seed, got, want)
+		}
+	}
+}
+
 func TestSchemaRejectionsTakeLinearWork(t *testing.T) {
 	const writes = 500
 	s := stagetest.New(t, stagetest.Options{}, stages.Schema())
