@@ -71,10 +71,11 @@ func scaleBuffers(o *stage.Options, available int64, keepOutputBudget bool) {
 	}
 	share := min(max(available/32, 8<<20), 64<<20)
 	o.Prep.MaxUnapplied = int(share)
-	o.Conn.OutputLimit = int(4 * share)
 	if !keepOutputBudget {
 		o.Conn.OutputBudget = share
 	}
+	// This limit also closes a single connection, which may use a budget that the operator has raised.
+	o.Conn.OutputLimit = int(max(4*share, min(o.Conn.OutputBudget, 256<<20)))
 }
 
 // CommitLogBytes returns the memory for a leader's recent transactions: 2% of the available memory, so that a restore can still hold two

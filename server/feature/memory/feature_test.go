@@ -22,3 +22,12 @@ func TestUnreadOutputScalesWithTheMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestOneConnectionMayUseARaisedBudget(t *testing.T) {
+	o := stage.DefaultOptions()
+	o.Conn.OutputBudget = 200 << 20
+	scaleBuffers(&o, 512<<20, true)
+	if o.Conn.OutputLimit != 200<<20 {
+		t.Errorf("the limit is %d bytes, want the budget", o.Conn.OutputLimit)
+	}
+}
