@@ -20,7 +20,8 @@ func backOff(ctx context.Context, losses int, roundTrip time.Duration) error {
 }
 
 func backoffLimit(losses int, roundTrip time.Duration) time.Duration {
-	if losses < 2 { // outdated data explains one conflict
+	// Every other attempt follows a conflict directly. It then starts level with the winner's next one, so a busy client starves no other.
+	if losses%2 == 1 {
 		return 0
 	}
 	return min(min(roundTrip, maxBackoff)<<min(losses, 20), maxBackoff)

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-func TestBackoffDoublesFromTheSecondLoss(t *testing.T) {
-	for losses, want := range map[int]time.Duration{1: 0, 2: 4 * time.Millisecond, 3: 8 * time.Millisecond, 10: maxBackoff, 100: maxBackoff} {
+func TestBackoffGrowsAtEveryOtherLoss(t *testing.T) {
+	for losses, want := range map[int]time.Duration{1: 0, 2: 4 * time.Millisecond, 3: 0, 4: 16 * time.Millisecond, 10: maxBackoff, 11: 0} {
 		if got := backoffLimit(losses, time.Millisecond); got != want {
 			t.Errorf("after %d losses: got %v, want %v", losses, got, want)
 		}

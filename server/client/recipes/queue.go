@@ -151,8 +151,6 @@ func (q *Queue) takeAvailable(ctx context.Context, s *client.Client) (*Item, err
 		if err := backOff(ctx, losses, time.Since(start)); err != nil {
 			return nil, err
 		}
-		if err := q.backlog.overtake(ctx, s); err != nil {
-			return nil, err
-		}
+		q.backlog.overtake(ctx, s)
 	}
 }

@@ -16,21 +16,18 @@ import (
 // firstTakenWindow is the number of items that the first read tests. Each further read tests more, up to probeWindow.
 const firstTakenWindow = 16
 
-// overtake drops cached names until it finds an available item.
-func (b *backlog) overtake(ctx context.Context, s *client.Client) error {
-	if err := b.listing.enter(ctx); err != nil {
-		return err
+// overtake drops cached names until it finds an available item. It does nothing while another goroutine does that or lists the items.
+func (b *backlog) overtake(ctx context.Context, s *client.Client) {
+	if !b.listing.tryEnter() {
+		return
 	}
 	defer b.listing.leave()
 	for window := firstTakenWindow; ; window = min(4*window, probeWindow) {
 		names := b.oldest(window)
-		if len(names) == 0 {
-			return nil
-		}
-		taken := b.takenOf(ctx, s, names)
-		b.drop(taken)
-		if len(taken) < len(names) {
-			return nil
+		taken := b.countTaken(ctx, s, names)
+		b.drop(names[:taken])
+		if taken < window {
+			return
 		}
 	}
 }
@@ -43,31 +40,36 @@ func (b *backlog) oldest(n int) []string {
 	return slices.Clone(names[:min(n, len(names))])
 }
 
-// takenOf returns the items that are gone or locked. If the request fails, it returns none, because each attempt tests its item anyway.
-func (b *backlog) takenOf(ctx context.Context, s *client.Client, names []string) map[string]bool {
+// countTaken returns how many of the first items are gone or locked. Later ones keep their place, because they may be released. If the
+// request fails, the result is 0, because each attempt tests its item anyway.
+func (b *backlog) countTaken(ctx context.Context, s *client.Client, names []string) int {
+	if len(names) == 0 {
+		return 0
+	}
 	ops := []client.Op{client.ChildrenOp(b.layout.locks)}
 	for _, name := range names {
 		ops = append(ops, client.ChildrenOp(b.layout.item(name))) // see probe
 	}
 	results, err := s.MultiRead(ctx, ops...)
 	if err != nil || len(results) != len(ops) {
-		return nil
+		return 0
 	}
-	taken := map[string]bool{}
 	for i, name := range names {
-		if results[i+1].Err == client.ErrNoNode || slices.Contains(results[0].Children, name) {
-			taken[name] = true
+		if results[i+1].Err != client.ErrNoNode && !slices.Contains(results[0].Children, name) {
+			return i
 		}
 	}
-	return taken
+	return len(names)
 }
 
-// drop removes names from the cache. They are among the oldest, so it does not examine or move the rest of a long list.
-func (b *backlog) drop(names map[string]bool) {
+// drop removes the given names from the start of the cache. It stops at an item that has been released into the cache meanwhile.
+func (b *backlog) drop(names []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	end := min(probeWindow, len(b.names))
-	kept := slices.DeleteFunc(slices.Clone(b.names[:end]), func(name string) bool { return names[name] })
-	b.names = b.names[end-len(kept):]
-	copy(b.names, kept)
+	for _, name := range names {
+		if len(b.names) == 0 || b.names[0] != name {
+			return
+		}
+		b.names = b.names[1:]
+	}
 }

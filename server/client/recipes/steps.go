@@ -134,16 +134,24 @@ type gate chan struct{}
 
 // enter succeeds if the gate is free, even if ctx has ended.
 func (g gate) enter(ctx context.Context) error {
-	select {
-	case g <- struct{}{}:
+	if g.tryEnter() {
 		return nil
-	default:
 	}
 	select {
 	case g <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
+	}
+}
+
+// tryEnter enters the gate if it is free, and reports whether it did.
+func (g gate) tryEnter() bool {
+	select {
+	case g <- struct{}{}:
+		return true
+	default:
+		return false
 	}
 }
 

@@ -70,6 +70,20 @@ func TestConsumerThatLosesRepeatedlyTakesTheOldestItem(t *testing.T) {
 	f.consume(q, numbered(losses+1, 9)...)
 }
 
+func TestReleasedItemKeepsItsPlaceBehindAnAvailableOne(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	rival := recipes.NewQueue(f.dial().Conn, "/q")
+	f.put(q, numbered(0, 4)...)
+	f.consume(q, "0")
+	f.take(rival, "1")
+	second, third := f.take(rival, "2"), f.take(rival, "3")
+	f.ok(second.Release(f.ctx))
+	f.consume(q, "2")
+	f.ok(third.Release(f.ctx))
+	f.consume(q, "3", "4")
+}
+
 func TestOrderSurvivesALostReplyAboutTakenItems(t *testing.T) {
 	f := newFixture(t)
 	c := f.dial()
