@@ -3,6 +3,7 @@
 package subtree_test
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -58,5 +59,20 @@ func TestACLRewriteFollowsOtherClients(t *testing.T) {
 	}
 	if descendants, err := other.DescendantCount(ctx, "/app"); err != nil || len(done) != descendants+1 {
 		t.Errorf("%d nodes were reported, but the root has %d descendants: %v", len(done), descendants, err)
+	}
+}
+
+func TestACLRewriteGivesUpOnANodeThatKeepsChanging(t *testing.T) {
+	m := start(t)
+	other := login(m, "")
+	create(t, other, "/app", nil, client.CreateOptions{})
+	rewrite := subtree.ACLRewrite{Client: login(m, super), Timeout: servertest.Timeout}
+	rewrite.ACL = func(node string, current, _ []messages.ACL, _ messages.Stat) []messages.ACL {
+		_, err := other.SetACL(t.Context(), node, current, -1)
+		must(t, err)
+		return messages.WorldACL(messages.PermRead)
+	}
+	if err := rewrite.Run(t.Context(), "/app"); !errors.Is(err, messages.ErrBadVersion) {
+		t.Errorf("got %v, want BadVersion", err)
 	}
 }

@@ -3,6 +3,7 @@ package subtree
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -24,10 +25,14 @@ type ACLRewrite struct {
 	Done func(path string, acl []messages.ACL, changed bool)
 }
 
+// maxACLConflicts is how often a node is tried again while another client keeps changing its ACL.
+const maxACLConflicts = 100
+
 // rewritten is the work on one node.
 type rewritten struct {
-	path   string
-	parent []messages.ACL
+	path      string
+	parent    []messages.ACL
+	conflicts int // earlier attempts during which another client changed the ACL
 
 	acl      []messages.ACL
 	changed  bool
@@ -46,8 +51,10 @@ func (r *ACLRewrite) Run(ctx context.Context, root string) error {
 		}
 		for _, n := range group {
 			switch {
+			case errors.Is(n.err, messages.ErrBadVersion) && n.conflicts == maxACLConflicts:
+				return fmt.Errorf("set the ACL of %s: another client keeps changing it: %w", n.path, n.err)
 			case errors.Is(n.err, messages.ErrBadVersion):
-				queue = append(queue, &rewritten{path: n.path, parent: n.parent})
+				queue = append(queue, &rewritten{path: n.path, parent: n.parent, conflicts: n.conflicts + 1})
 			case n.err == nil:
 				r.Done(n.path, n.acl, n.changed)
 				for _, name := range n.children {
