@@ -4,4 +4,5 @@
 // memory, unless the row reads them. Inputs come from the flag -seed.
 //
 // To add a feature, add a row to the table of its interface. TestRows runs every row at a tiny size and checks its result.
+// For most contended recipes, that is only the absence of errors.
 package width

@@ -125,10 +125,8 @@ func printYAML(w io.Writer, value any, part bool) error {
 		return err
 	}
 	setStyles(tree)
-	var out []byte
-	if isSimple(tree) {
-		out = appendSimple(nil, tree, "")
-	} else if out, err = encodeYAML(tree); err != nil {
+	out, err := yaml.Dump(tree, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
+	if err != nil {
 		return err
 	}
 	if !part {
@@ -136,8 +134,4 @@ func printYAML(w io.Writer, value any, part bool) error {
 	}
 	_, err = w.Write(out)
 	return err
-}
-
-func encodeYAML(tree *yaml.Node) ([]byte, error) {
-	return yaml.Dump(tree, yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
 }
