@@ -239,6 +239,9 @@ func exposed(v reflect.Value, i int) reflect.Value {
 	return reflect.NewAt(v.Field(i).Type(), v.Field(i).Addr().UnsafePointer()).Elem()
 }
 
+// isPoolMark reports whether a field marks a batch that comes from a pool. It describes the memory, and is not part of the message.
+func isPoolMark(typ reflect.Type, i int) bool { return typ.Field(i).Name == "recycled" }
+
 // fill gives every part of v a value other than zero. outer has the types of the values that contain v, and ends recursion.
 func (c *messageCheck) fill(v reflect.Value, outer []reflect.Type) {
 	typ := v.Type()
@@ -254,7 +257,9 @@ func (c *messageCheck) fill(v reflect.Value, outer []reflect.Type) {
 		v.SetString(fmt.Sprint(c.serial))
 	case reflect.Struct:
 		for i := range v.NumField() {
-			c.fill(exposed(v, i), outer)
+			if !isPoolMark(typ, i) {
+				c.fill(exposed(v, i), outer)
+			}
 		}
 	case reflect.Slice, reflect.Array:
 		if typ.Kind() == reflect.Slice {
@@ -307,6 +312,9 @@ func sameAddress(a, b reflect.Value) bool {
 		if a.IsNil() || (a.Kind() == reflect.Pointer && a.Type().Elem().Size() == 0) {
 			return false
 		}
+		if a.Kind() == reflect.Slice && a.Type().Elem().Kind() == reflect.Uint8 { // part of the encoding, which is read in place
+			return false
+		}
 		return *(*unsafe.Pointer)(a.Addr().UnsafePointer()) == *(*unsafe.Pointer)(b.Addr().UnsafePointer())
 	}
 	return false
@@ -320,7 +328,9 @@ func (c *messageCheck) compare(field string, sent, got reflect.Value) {
 		c.handles[cmp.Or(strings.TrimPrefix(field, "."), "itself")] = true
 	case kind == reflect.Struct:
 		for i := range sent.NumField() {
-			c.compare(field+"."+sent.Type().Field(i).Name, exposed(sent, i), exposed(got, i))
+			if !isPoolMark(sent.Type(), i) {
+				c.compare(field+"."+sent.Type().Field(i).Name, exposed(sent, i), exposed(got, i))
+			}
 		}
 	case (kind == reflect.Slice || kind == reflect.Array) && sent.Len() == got.Len():
 		for i := range sent.Len() {

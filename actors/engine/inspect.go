@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine/metric"
+	"github.com/troupekeeper/troupe/actors/internal/mailcodec"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -198,8 +199,8 @@ func (m *mailbox) inspect(sum *ActorInfo, now int64) {
 // itemsIn returns the number of requests or transactions in a message.
 func itemsIn(msg any) int {
 	switch m := actor.UnwrapEnvelopeMessage(msg).(type) {
-	case *encodedMessage:
-		return m.items
+	case *mailcodec.Message:
+		return m.Items
 	case *messages.Requests:
 		return len(m.Items)
 	case *messages.Proposals:

@@ -32,7 +32,7 @@ type mailbox struct {
 	sys       []any
 	scheduled bool  // guarded by mu: run is queued or running, or Start has not been called yet
 	working   bool  // guarded by mu: a turn has taken a message, and has not ended
-	encodes   bool  // constant: user and batch hold each message as an *encodedMessage
+	encodes   bool  // constant: user and batch hold each message as a *mailcodec.Message
 	taken     int64 // guarded by mu: messages that swap has taken so far
 
 	group     *group        // nil if the actor is not tracked
@@ -58,12 +58,6 @@ type mailbox struct {
 	busy       metric.BusyMeter
 }
 
-// encodedMessage is a message in a mailbox that holds msgpack.
-type encodedMessage struct {
-	mailcodec.Message
-	items int // the result of itemsIn, so that an inspection decodes nothing
-}
-
 // newMailbox makes a mailbox. onPanic is called for each panic, before supervision handles it; it may be nil.
 func newMailbox(onPanic func(reason, message any, stack []byte)) *mailbox {
 	m := &mailbox{onPanic: onPanic, scheduled: true, inspected: &neverInspected}
@@ -80,7 +74,10 @@ func NewMailbox(onPanic func(reason, message any, stack []byte)) actor.Mailbox {
 // PostUserMessage queues a message.
 func (m *mailbox) PostUserMessage(message any) {
 	if m.encodes {
-		message = &encodedMessage{Message: mailcodec.Encode(message), items: itemsIn(message)}
+		items := itemsIn(message) // Encode may recycle the batch
+		encoded := mailcodec.Encode(message)
+		encoded.Items = items
+		message = encoded
 	}
 	m.length.Add(1)
 	m.mu.Lock()
@@ -178,7 +175,7 @@ func (m *mailbox) run() {
 			m.signal = true
 			m.length.Add(-1)
 			if m.encodes {
-				current = current.(*encodedMessage).Decode()
+				current = current.(*mailcodec.Message).Decode()
 			}
 			m.invoker.InvokeUserMessage(current)
 			if _, step := current.(Continue); step {

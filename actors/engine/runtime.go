@@ -30,8 +30,8 @@ type World struct {
 	// Wrap, if not nil, gets each new actor and the name of its kind ("prep", "connection", "bucket" …), and returns the
 	// actor that runs in its place. Tests and the simulation record messages and inject panics with it.
 	Wrap func(name string, inner actor.Actor) actor.Actor
-	// EncodeMessages makes the mailboxes of the runtime's props hold msgpack, so that each actor receives a copy of the message. It does not
-	// apply to NewMailbox, which custom actors use.
+	// EncodeMessages makes the mailboxes of the runtime's props hold msgpack, so that each actor receives a copy of the message, which shares
+	// only its byte strings and handles. It does not apply to NewMailbox, which custom actors use.
 	EncodeMessages bool
 }
 

@@ -1,10 +1,8 @@
 package mailcodec
 
 import (
-	"bytes"
 	"encoding/binary"
 	"reflect"
-	"sync"
 	"unsafe"
 
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
@@ -12,21 +10,64 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-const (
-	maxScratch = 1 << 20 // the capacity of the largest buffer that an encoder keeps
-	blockSize  = 4 << 10 // of the memory that short byte strings share; each of them keeps its whole block alive
-)
+// maxReused is the capacity, in bytes, of the largest buffer that is reused.
+const maxReused = 256 << 10
 
 // Message is an encoded message.
 type Message struct {
-	data    []byte
-	handles []any
+	// Items is for the mailbox, which notes the number of requests or transactions here, so that an inspection decodes nothing.
+	Items int
+
+	data     []byte   // the msgpack, without the payloads
+	payloads [][]byte // one for each header of a string or a byte string in data
+	handles  []any
+	// identities are the handles of requests. They have a list of their own, because a slice in an interface needs an allocation.
+	identities [][]messages.Identity
+	lastACL    []messages.ACL // of the last transaction that the encoder has seen
+	home       *dynamicType   // has the pool to which the message returns; nil for a nil message
 }
 
 // sliceHeader is the layout of a slice of any type.
 type sliceHeader struct {
 	data     unsafe.Pointer
 	len, cap int
+}
+
+// interfaceWords is the layout of the type any. Package reflect would copy the value, at the cost of two allocations for a message.
+type interfaceWords struct{ typ, value unsafe.Pointer }
+
+func wordsOf(value any) interfaceWords { return *(*interfaceWords)(unsafe.Pointer(&value)) }
+
+// Encode returns the encoding of any message. It may be called on any goroutine. The receiver gets a batch of its own, so Encode calls
+// Done on a batch of requests or deliveries, as the receiver otherwise would.
+func Encode(message any) *Message {
+	if message == nil {
+		return &Message{data: []byte{msgpcode.Nil}}
+	}
+	t := dynamicTypeOf(message)
+	m := t.pool.Get().(*Message)
+	m.typed(t, message)
+	return m
+}
+
+// Decode returns a copy of the message that was passed to Encode. The caller must not use m afterward.
+func (m *Message) Decode() any {
+	d := decoder{Message: m}
+	message := d.dynamic()
+	if m.home != nil && cap(m.data) <= maxReused {
+		m.data = m.data[:0]
+		m.payloads = emptied(m.payloads)
+		m.handles = emptied(m.handles)
+		m.identities = emptied(m.identities)
+		m.lastACL = nil
+		m.home.pool.Put(m)
+	}
+	return message
+}
+
+func emptied[T any](list []T) []T {
+	clear(list)
+	return list[:0]
 }
 
 // copyScalars converts between Go's byte order and msgpack's, which is the same operation in both directions.
@@ -47,112 +88,97 @@ func copyScalars(dst, src unsafe.Pointer, moves []move) {
 	}
 }
 
-type encoder struct {
-	Message
-	lastType  *dynamicType // saves most lookups in a batch of transactions; may be nil
-	lastSlice sliceHeader  // consecutive items often share a slice, as the requests of a connection share its identities
-	lastStep  *step        // of lastSlice
-}
-
-var encoders = sync.Pool{New: func() any { return &encoder{} }}
-
-// Encode returns the encoding of any message. It may be called on any goroutine.
-func Encode(message any) Message {
-	e := encoders.Get().(*encoder)
-	m := Message{data: e.dynamic(e.data, message)}
-	m.handles = e.handles
-	if cap(m.data) <= maxScratch {
-		*e = encoder{Message: Message{data: m.data[:0]}}
-		m.data = bytes.Clone(m.data)
-		encoders.Put(e)
-	}
-	return m
-}
-
-// appendHeader appends a type code and four bytes, which are a length or the index of a handle.
-func appendHeader(b []byte, code byte, n int) []byte {
-	return binary.BigEndian.AppendUint32(append(b, code), uint32(n))
-}
+func (m *Message) code(code byte) { m.data = append(m.data, code) }
 
 // value appends the value at base, whose type the plan describes.
-func (e *encoder) value(b []byte, plan *plan, base unsafe.Pointer) []byte {
+func (m *Message) value(plan *plan, base unsafe.Pointer) {
 	for i := range plan.steps {
 		s := &plan.steps[i]
 		p := unsafe.Add(base, s.offset)
-		if s.kind >= kindBytes && *(*unsafe.Pointer)(p) == nil {
-			b = append(b, msgpcode.Nil)
+		if s.kind >= kindSlice && *(*unsafe.Pointer)(p) == nil {
+			m.code(msgpcode.Nil)
 			continue
 		}
 		switch s.kind {
 		case kindRun:
-			b = append(b, s.template...)
-			copyScalars(unsafe.Pointer(&b[len(b)-len(s.template)]), base, s.writes)
+			m.data = append(m.data, s.template...)
+			copyScalars(unsafe.Pointer(&m.data[len(m.data)-len(s.template)]), base, s.writes)
 		case kindString:
-			b = append(appendHeader(b, msgpcode.Str32, len(*(*string)(p))), *(*string)(p)...)
+			m.string(add[field32](m), *(*string)(p))
 		case kindBytes:
-			b = append(appendHeader(b, msgpcode.Bin32, len(*(*[]byte)(p))), *(*[]byte)(p)...)
+			m.bytes(add[field32](m), *(*[]byte)(p))
 		case kindSlice:
-			b = e.slice(b, s, *(*sliceHeader)(p))
+			m.slice(s, *(*sliceHeader)(p))
+		case kindProposals:
+			m.proposals(*(*[]messages.Proposal)(p))
 		case kindPointer:
-			b = e.value(b, s.elem, *(*unsafe.Pointer)(p))
+			m.value(s.elem, *(*unsafe.Pointer)(p))
 		case kindAny:
-			b = e.dynamic(b, *(*any)(p))
+			m.dynamic(*(*any)(p))
 		case kindTxnBody:
-			b = e.dynamic(b, *(*messages.TxnBody)(p))
+			m.txnBody(*(*messages.TxnBody)(p))
 		case kindHandle:
-			b = appendHeader(b, msgpcode.Uint32, len(e.handles))
-			e.handles = append(e.handles, reflect.NewAt(s.typ, p).Elem().Interface())
+			m.handle(reflect.NewAt(s.typ, p).Elem().Interface())
 		}
 	}
-	return b
 }
 
-func (e *encoder) slice(b []byte, s *step, slice sliceHeader) []byte {
-	if s == e.lastStep && slice == e.lastSlice {
-		return append(b, msgpcode.True)
-	}
-	b = appendHeader(b, msgpcode.Array32, slice.len)
+func (m *Message) string(header *field32, s string) {
+	header.set(msgpcode.Str32, len(s))
+	m.payloads = append(m.payloads, unsafe.Slice(unsafe.StringData(s), len(s)))
+}
+
+func (m *Message) bytes(header *field32, b []byte) {
+	header.set(msgpcode.Bin32, len(b))
+	m.payloads = append(m.payloads, b)
+}
+
+func (m *Message) handle(value any) {
+	add[field32](m).set(msgpcode.Uint32, len(m.handles))
+	m.handles = append(m.handles, value)
+}
+
+func (m *Message) slice(s *step, slice sliceHeader) {
+	add[field32](m).set(msgpcode.Array32, slice.len)
 	for i := range uintptr(slice.len) {
-		b = e.value(b, s.elem, unsafe.Add(slice.data, i*s.elem.size))
+		m.value(s.elem, unsafe.Add(slice.data, i*s.elem.size))
 	}
-	e.lastStep, e.lastSlice = s, slice
-	return b
 }
 
-func (e *encoder) dynamic(b []byte, value any) []byte {
+func (m *Message) dynamic(value any) {
 	if value == nil {
-		return append(b, msgpcode.Nil)
+		m.code(msgpcode.Nil)
+		return
 	}
-	v := reflect.ValueOf(value)
-	if e.lastType == nil || e.lastType.typ != v.Type() {
-		e.lastType = dynamicTypeOf(v.Type())
-	}
-	t := e.lastType
-	b = append(appendHeader(append(b, msgpcode.FixedArrayLow|2), msgpcode.Str32, len(t.name)), t.name...)
-	if t.target == t.typ { // the value in an interface has no address
-		v = reflect.New(t.typ)
-		v.Elem().Set(reflect.ValueOf(value))
-	} else if v.IsNil() {
-		return append(b, msgpcode.Nil)
-	}
-	return e.value(b, t.plan, v.UnsafePointer())
+	m.typed(dynamicTypeOf(value), value)
 }
 
-// decoder reads only what encoder writes, so it does not check type codes.
+// typed appends a value together with its type t.
+func (m *Message) typed(t *dynamicType, value any) {
+	add[typeRecord](m).set(t)
+	switch p := wordsOf(value).value; {
+	case p == nil:
+		m.code(msgpcode.Nil)
+	case t == requestsType:
+		m.requests((*messages.Requests)(p))
+	case t == deliveriesType:
+		m.deliveries((*messages.Deliveries)(p))
+	case t == outputType:
+		m.output((*messages.Output)(p))
+	case t.inWord:
+		word := p // escapes, so only this case allocates
+		m.value(t.plan, unsafe.Pointer(&word))
+	default:
+		m.value(t.plan, p)
+	}
+}
+
+// decoder reads only what Encode writes, so it does not check type codes.
 type decoder struct {
-	Message
-	position  int
-	lastType  *dynamicType
-	lastSlice sliceHeader
-	block     []byte // the unused rest of the current block
-}
-
-// Decode returns a copy of the message that was passed to Encode.
-func (m Message) Decode() any { return (&decoder{Message: m}).dynamic() }
-
-func (d *decoder) take(n int) []byte {
-	d.position += n
-	return d.data[d.position-n : d.position]
+	*Message
+	position int // in data
+	payload  int // index of the next one
+	bodies   bodies
 }
 
 // skip reports whether the next value consists of this type code, and consumes it if so.
@@ -164,78 +190,83 @@ func (d *decoder) skip(code byte) bool {
 	return true
 }
 
-// header reads what appendHeader has written, and returns the number.
-func (d *decoder) header() int { return int(binary.BigEndian.Uint32(d.take(5)[1:])) }
-
 // value reads into the zero value at base, whose type the plan describes.
 func (d *decoder) value(plan *plan, base unsafe.Pointer) {
 	for i := range plan.steps {
 		s := &plan.steps[i]
-		if s.kind >= kindBytes && d.skip(msgpcode.Nil) {
+		if s.kind >= kindSlice && d.skip(msgpcode.Nil) {
 			continue
 		}
 		switch p := unsafe.Add(base, s.offset); s.kind {
 		case kindRun:
-			copyScalars(base, unsafe.Pointer(&d.take(len(s.template))[0]), s.reads)
+			copyScalars(base, unsafe.Pointer(&d.data[d.position]), s.reads)
+			d.position += len(s.template)
 		case kindString:
-			*(*string)(p) = string(d.take(d.header()))
+			*(*string)(p) = d.string(next[field32](d))
 		case kindBytes:
-			*(*[]byte)(p) = d.bytes(d.header())
+			*(*[]byte)(p) = d.bytes(next[field32](d))
 		case kindSlice:
 			*(*sliceHeader)(p) = d.slice(s)
+		case kindProposals:
+			*(*[]messages.Proposal)(p) = d.proposals()
 		case kindPointer:
 			*(*unsafe.Pointer)(p) = reflect.New(s.typ.Elem()).UnsafePointer()
 			d.value(s.elem, *(*unsafe.Pointer)(p))
 		case kindAny:
 			*(*any)(p) = d.dynamic()
 		case kindTxnBody:
-			*(*messages.TxnBody)(p) = d.dynamic().(messages.TxnBody)
+			*(*messages.TxnBody)(p) = d.txnBody()
 		case kindHandle:
-			reflect.NewAt(s.typ, p).Elem().Set(reflect.ValueOf(d.handles[d.header()]))
+			reflect.NewAt(s.typ, p).Elem().Set(reflect.ValueOf(d.handle()))
 		}
 	}
 }
 
-func (d *decoder) bytes(n int) []byte {
-	if n == 0 || n > blockSize/4 {
-		return append([]byte{}, d.take(n)...)
-	}
-	if n > len(d.block) {
-		d.block = make([]byte, min(blockSize, len(d.data)-d.position))
-	}
-	b := d.block[:n:n]
-	d.block = d.block[copy(b, d.take(n)):]
-	return b
+func (d *decoder) string(header *field32) string {
+	b := d.bytes(header)
+	return unsafe.String(unsafe.SliceData(b), len(b))
 }
+
+// bytes keeps the capacity of the payload, by which the pools and the output budget know their buffers.
+func (d *decoder) bytes(header *field32) []byte {
+	d.payload++
+	return d.payloads[d.payload-1][:header.get()]
+}
+
+func (d *decoder) handle() any { return d.handles[next[field32](d).get()] }
 
 func (d *decoder) slice(s *step) sliceHeader {
-	if !d.skip(msgpcode.True) {
-		n := d.header()
-		first := reflect.MakeSlice(s.typ, n, n).UnsafePointer()
-		for i := range uintptr(n) {
-			d.value(s.elem, unsafe.Add(first, i*s.elem.size))
-		}
-		d.lastSlice = sliceHeader{data: first, len: n, cap: n}
+	n := int(next[field32](d).get())
+	first := reflect.MakeSlice(s.typ, n, n).UnsafePointer()
+	for i := range uintptr(n) {
+		d.value(s.elem, unsafe.Add(first, i*s.elem.size))
 	}
-	return d.lastSlice
+	return sliceHeader{data: first, len: n, cap: n}
 }
 
 func (d *decoder) dynamic() any {
-	if !d.skip(msgpcode.FixedArrayLow | 2) {
-		return nil // the whole message is nil
+	if d.skip(msgpcode.Nil) {
+		return nil
 	}
-	if name := d.take(d.header()); d.lastType == nil || d.lastType.name != string(name) {
-		known, _ := byName.Load(string(name))
-		d.lastType = known.(*dynamicType)
-	}
-	t := d.lastType
-	if d.skip(msgpcode.Nil) { // a nil pointer, slice or handle keeps its type
+	return d.typed(next[typeRecord](d).get())
+}
+
+// typed reads a value of the type t.
+func (d *decoder) typed(t *dynamicType) any {
+	switch {
+	case d.skip(msgpcode.Nil): // a nil pointer, slice or handle keeps its type
 		return reflect.Zero(t.typ).Interface()
+	case t == requestsType:
+		return d.requests()
+	case t == deliveriesType:
+		return d.deliveries()
+	case t == outputType:
+		return d.output()
 	}
-	v := reflect.New(t.target)
-	d.value(t.plan, v.UnsafePointer())
-	if t.target == t.typ {
-		v = v.Elem()
+	words := interfaceWords{typ: t.word, value: reflect.New(t.target).UnsafePointer()}
+	d.value(t.plan, words.value)
+	if t.inWord {
+		words.value = *(*unsafe.Pointer)(words.value)
 	}
-	return v.Interface()
+	return *(*any)(unsafe.Pointer(&words))
 }

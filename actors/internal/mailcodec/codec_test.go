@@ -9,9 +9,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"unsafe"
 
 	library "github.com/vmihailenco/msgpack/v5"
+	"github.com/vmihailenco/msgpack/v5/msgpcode"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -44,14 +44,49 @@ func proposals() *messages.Proposals {
 	}}
 }
 
+// joined returns the msgpack of a message in one piece, with each payload after its header.
+func joined(m *Message) (all []byte) {
+	payloads := m.payloads
+	for rest := m.data; len(rest) > 0; {
+		size := 1
+		switch rest[0] {
+		case msgpcode.Uint8, msgpcode.Int8:
+			size = 2
+		case msgpcode.Uint16, msgpcode.Int16, msgpcode.Array16:
+			size = 3
+		case msgpcode.Uint32, msgpcode.Int32, msgpcode.Float, msgpcode.Array32, msgpcode.Str32, msgpcode.Bin32:
+			size = 5
+		case msgpcode.Uint64, msgpcode.Int64, msgpcode.Double:
+			size = 9
+		}
+		all = append(all, rest[:size]...)
+		if rest[0] == msgpcode.Str32 || rest[0] == msgpcode.Bin32 {
+			all = append(all, payloads[0]...)
+			payloads = payloads[1:]
+		}
+		rest = rest[size:]
+	}
+	return all
+}
+
+// readByLibrary returns what the library decodes from a message. It must consume all bytes.
+func readByLibrary(t *testing.T, m *Message) any {
+	t.Helper()
+	rest := bytes.NewReader(joined(m))
+	value, err := library.NewDecoder(rest).DecodeInterface()
+	if err != nil || rest.Len() > 0 {
+		t.Fatalf("the library leaves %d bytes, with the error %v", rest.Len(), err)
+	}
+	return value
+}
+
 // The test of package server covers the types of all messages. This one covers the kinds of Go types, and their extreme values.
 func TestDecodeReturnsAnEqualMessage(t *testing.T) {
-	shared, short := []string{"a", "b"}, bytes.Repeat([]byte{1}, blockSize/4)
+	type onePointer struct{ ack *messages.Ack } // an interface holds it without a copy
 	for _, message := range []any{
-		[][]string{shared, shared, nil, shared, shared[:1], {}, {}, shared}, [][][]string{{shared}, {shared}},
-		[][]byte{short, {}, short[1:], nil, short, short, {2, 3}, short},
+		[][]string{{"a", "b"}, nil, {}, {""}}, [][]byte{{1}, {}, nil, {2, 3}}, onePointer{}, onePointer{&messages.Ack{Zxid: 1}},
 		nil, struct{}{}, true, "", "\xff", 0, [2][]int{{}, nil}, [0]int{}, []struct{}{{}, {}},
-		[]byte(nil), []byte{}, []string(nil), []string{}, make([]byte, 2*maxScratch), make([]int, 1<<16),
+		[]byte(nil), []byte{}, []string(nil), []string{}, make([]byte, 2*maxReused), make([]int, 1<<16),
 		(*messages.Ack)(nil), (*int)(nil), map[int]int(nil), map[int]int{1: 2}, io.EOF,
 		numbers{
 			math.MaxInt, math.MaxInt8, math.MaxInt16, math.MaxInt32, math.MaxInt64,
@@ -64,36 +99,31 @@ func TestDecodeReturnsAnEqualMessage(t *testing.T) {
 		&messages.Output{Pieces: []messages.Piece{}}, proposals(),
 	} {
 		m := Encode(message)
-		Encode("a later message reuses the encoder")
+		readByLibrary(t, m)
 		if got := m.Decode(); !reflect.DeepEqual(got, message) {
 			t.Errorf("%.200s\nis decoded as %.200s", fmt.Sprintf("%#v", message), fmt.Sprintf("%#v", got))
-		}
-		rest := bytes.NewReader(m.data)
-		if _, err := library.NewDecoder(rest).DecodeInterface(); err != nil || rest.Len() > 0 {
-			t.Errorf("%T: the library leaves %d bytes, with the error %v", message, rest.Len(), err)
 		}
 	}
 }
 
 func TestLibraryReadsTheDocumentedLayout(t *testing.T) {
-	shared := []bool{true, false}
 	for want, message := range map[string]any{
-		"[*messages.Proposals [[[[1099511627776 0 0 -2 0] 0 0 [1] [*messages.SetDataTxn [/a [] 0]]] [[0 0 0 0 0] 0 0 <nil> " +
-			"[*messages.MultiTxn [[[0 [*messages.DeleteTxn [/b]]] [0 <nil>] [0 [*messages.CloseSessionTxn [<nil>]]]]]]]] 7]]": proposals(),
-		"[[]error [0 <nil> 1]]": []error{io.EOF, nil, io.ErrClosedPipe},
-		"[mailcodec.numbers [-1 -2 -3 -4 -5 6 200 60000 4000000000 10 0.5 -1.5 [0 0]]]": numbers{
-			-1, -2, -3, -4, -5, 6, 200, 6e4, 4e9, 10, 0.5, -1.5, 0,
-		},
-		"[[][]bool [[true false] true <nil> true [true]]]": [][]bool{shared, shared, nil, shared, shared[:1]},
+		"[0 <nil> 1]": []error{io.EOF, nil, io.ErrClosedPipe},
+		"[-1 -2 -3 -4 -5 6 200 60000 4000000000 10 0.5 -1.5 [0 0]]": numbers{-1, -2, -3, -4, -5, 6, 200, 6e4, 4e9, 10, 0.5, -1.5, 0},
+		"[[true false] <nil> []]":                                   [][]bool{{true, false}, nil, {}},
+		"[text [1 2] []]": struct {
+			s       string
+			b, none []byte
+		}{"text", []byte{1, 2}, nil},
 	} {
-		var got any
-		if err := library.Unmarshal(Encode(message).data, &got); err != nil || fmt.Sprint(got) != want {
-			t.Errorf("the library reads\n%v, with the error %v; want\n%s", got, err, want)
+		want = fmt.Sprintf("[%d %s]", dynamicTypeOf(message).number, want)
+		if got := fmt.Sprint(readByLibrary(t, Encode(message))); got != want {
+			t.Errorf("the library reads %s, want %s", got, want)
 		}
 	}
 }
 
-func TestOnlyHandlesAreShared(t *testing.T) {
+func TestOnlyPayloadsAndHandlesAreShared(t *testing.T) {
 	type message struct {
 		output  *messages.Output
 		counter *atomic.Int64
@@ -101,30 +131,26 @@ func TestOnlyHandlesAreShared(t *testing.T) {
 		err     error
 	}
 	counter := &atomic.Int64{}
-	output := &messages.Output{Frames: []byte("frames"), Pieces: []messages.Piece{{Data: make([]byte, 1, 100)}}}
-	piece := unsafe.SliceData(output.Pieces[0].Data)
+	frames := make([]byte, 6, 50)
+	piece := make([]byte, 1, 100)
+	output := &messages.Output{Conn: 7, Frames: frames, Pieces: []messages.Piece{{Data: piece}}}
 	m := Encode(message{output, counter, counter.Add, io.EOF})
-	clear(output.Frames)
 	*output = messages.Output{}
+	data := m.data
 	got := m.Decode().(message)
-	clear(m.data)
-	if string(got.output.Frames) != "frames" {
-		t.Errorf("the frames are %q: they share memory with the original or with the encoding", got.output.Frames)
+	clear(data)
+	if got.output.Conn != 7 {
+		t.Errorf("the output is %+v: it shares memory with the original or with the encoding", got.output)
 	}
-	if data := got.output.Pieces[0].Data; unsafe.SliceData(data) != piece || cap(data) != 100 {
+	if &got.output.Frames[0] != &frames[0] || cap(got.output.Frames) != cap(frames) {
+		t.Error("the frames were copied or clipped, so their buffer cannot return to its pool")
+	}
+	if data := got.output.Pieces[0].Data; &data[0] != &piece[0] || cap(data) != cap(piece) {
 		t.Error("a shared reply buffer was copied")
 	}
 	got.add(1)
 	if got.counter != counter || counter.Load() != 1 || got.err != io.EOF {
 		t.Errorf("the handles are %+v", got)
-	}
-}
-
-func TestAppendingToDecodedBytesChangesNoOthers(t *testing.T) {
-	got := Encode([][]byte{{1}, {2}}).Decode().([][]byte)
-	got[0] = append(got[0], 3)
-	if got[1][0] != 2 {
-		t.Errorf("the byte strings are %v", got)
 	}
 }
 

@@ -3,8 +3,6 @@ package mailcodec
 import (
 	"math/bits"
 	"reflect"
-	"regexp"
-	"sync"
 
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
 
@@ -35,12 +33,13 @@ type move struct {
 	mask            byte // converts between a boolean and its type code; 0 for a number
 }
 
-// The kinds of steps. From kindBytes on, a value is nil if its first word is.
+// The kinds of steps. From kindSlice on, a value is nil if its first word is.
 const (
 	kindRun = iota
 	kindString
 	kindBytes
 	kindSlice
+	kindProposals
 	kindPointer
 	kindAny
 	kindTxnBody
@@ -48,9 +47,10 @@ const (
 )
 
 var (
-	anyType     = reflect.TypeFor[any]()
-	txnBodyType = reflect.TypeFor[messages.TxnBody]()
-	piecesType  = reflect.TypeFor[[]messages.Piece]()
+	anyType       = reflect.TypeFor[any]()
+	txnBodyType   = reflect.TypeFor[messages.TxnBody]()
+	proposalsType = reflect.TypeFor[[]messages.Proposal]()
+	piecesType    = reflect.TypeFor[[]messages.Piece]()
 )
 
 // isHandle reports whether the values of a type are passed as they are.
@@ -67,9 +67,6 @@ func isHandle(t reflect.Type) bool {
 	}
 	return false
 }
-
-// dataPointer matches the names of the pointers that are data if they are a whole message. Most of their packages import this one.
-var dataPointer = regexp.MustCompile(`^\*((messages|failover|zab)\.\w+|stage\.Validation|actor\.MessageEnvelope)$`)
 
 // compiler has the plans that are complete or in progress, so that a type can refer to itself.
 type compiler map[reflect.Type]*plan
@@ -94,6 +91,8 @@ func (c compiler) add(p *plan, t reflect.Type, offset uintptr) {
 		addStep(kindAny, nil)
 	case t == txnBodyType:
 		addStep(kindTxnBody, nil)
+	case t == proposalsType:
+		addStep(kindProposals, nil)
 	case kind == reflect.String:
 		addStep(kindString, nil)
 	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
@@ -147,35 +146,4 @@ func (s *step) addScalar(t reflect.Type, offset uintptr) {
 	s.writes = append(s.writes, m)
 	m.from, m.to = m.to, m.from
 	s.reads = append(s.reads, m)
-}
-
-// dynamicType is a type that has occurred in an interface value.
-type dynamicType struct {
-	typ  reflect.Type
-	name string // unique in this process
-	plan *plan
-	// target is the type that plan describes. It is typ, unless that is a pointer to data, which then needs no temporary variable.
-	target reflect.Type
-}
-
-// Both maps hold a *dynamicType. They are bounded by the number of types in the binary.
-var byType, byName sync.Map
-
-func dynamicTypeOf(t reflect.Type) *dynamicType {
-	if known, ok := byType.Load(t); ok {
-		return known.(*dynamicType)
-	}
-	d := &dynamicType{typ: t, name: t.String(), target: t}
-	if dataPointer.MatchString(d.name) && t.Elem().Kind() == reflect.Struct {
-		d.target = t.Elem()
-	}
-	d.plan = compiler{}.compile(d.target)
-	for {
-		owner, _ := byName.LoadOrStore(d.name, d)
-		if known := owner.(*dynamicType); known.typ == t {
-			byType.Store(t, known)
-			return known
-		}
-		d.name += "'" // types of different packages or functions can have the same name
-	}
 }

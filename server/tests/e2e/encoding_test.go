@@ -17,18 +17,18 @@ import (
 type encodingProbe struct {
 	actor.Actor
 	report func(copied bool)
-	sent   [1]byte
+	sent   [1]int
 }
 
-type probeBytes []byte
+type probeList []int
 
 func (p *encodingProbe) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
-	case probeBytes:
+	case probeList:
 		p.report(&m[0] != &p.sent[0])
 		return
 	case *actor.Started:
-		ctx.Send(ctx.Self(), probeBytes(p.sent[:]))
+		ctx.Send(ctx.Self(), probeList(p.sent[:]))
 	}
 	p.Actor.Receive(ctx)
 }
