@@ -16,6 +16,7 @@ type proposalPlace struct {
 
 	accepted []messages.Proposal  // see stage.Validation
 	txns     []*messages.Proposal // transactions of the round that have arrived so far
+	parts    []*pendingWrites     // one for each message in which they have arrived
 	earlier  []stage.TxnFilter    // filters of the stages before this one
 }
 
@@ -45,11 +46,13 @@ func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 	}
 	if m.Round != p.round {
 		p.txns = make([]*messages.Proposal, 0, len(m.Items))
+		p.parts = nil
 	}
 	for i := range m.Items {
 		p.txns = append(p.txns, m.Items[i].Txn)
 	}
 	pending := &pendingWrites{accepted: m.Accepted, round: slices.Clip(p.txns)}
+	p.parts = append(p.parts, pending)
 	p.round, p.accepted, p.earlier = m.Round, m.Accepted, m.Filters
 	if r := p.a.runner; r != nil {
 		r.accepted.Store(&m.Accepted)
@@ -83,7 +86,8 @@ func (p *proposalPlace) send(ctx actor.Context, out []entry) {
 		batch.Items[i] = stage.ValidationItem{Index: out[i].index, Request: item.sent(), Txn: item.txn, Code: item.verdict}
 		if item.verdict != messages.ErrOK {
 			batch.Items[i].Rejection = p.a.rejection(item)
-			batch.Items[i].Tentative = item.pending.viewed.Load()
+			// The stage may have judged this item by what it has learned from the view of another.
+			batch.Items[i].Tentative = slices.ContainsFunc(p.parts, func(w *pendingWrites) bool { return w.viewed.Load() })
 		}
 		batch.Items[i].EndsBatch = item.endsBatch
 	}
