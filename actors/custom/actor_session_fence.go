@@ -170,7 +170,11 @@ func (a *wrapperActor) requestClose() {
 	requests := &messages.Requests{}
 	for _, id := range a.fence.old {
 		a.env.Metrics.Notify(engine.ClientEvent{Kind: engine.SessionCondemned, Session: id, Reason: messages.EndStage, Text: a.stage.ID})
-		requests.Items = append(requests.Items, messages.Request{Session: id, Op: messages.OpCloseSession})
+		end := stage.Fence(id)
+		if a.mustAwaitOldSessions() {
+			end = messages.Request{Session: id, Op: messages.OpCloseSession}
+		}
+		requests.Items = append(requests.Items, end)
 	}
 	to := a.env.Writes
 	if chain := a.env.Custom.BeforePrep; len(chain) > 0 {

@@ -4,6 +4,7 @@ import (
 	"container/list"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -12,10 +13,10 @@ import (
 // session by a few speculations, however many requests the first has sent. Two orders never change:
 //
 //   - The order within a session, including its changes of owner.
-//   - No request overtakes one of the server itself. A codec's record thus precedes the first encoded write, and the end of a stage's old
-//     session precedes the writes of its next one.
+//   - No request overtakes a write of the server itself, or a stage.Fence. A codec's record thus precedes the first encoded write, and the
+//     end of a stage's old session precedes the writes of its next one.
 type backlog struct {
-	first   []backlogEntry // the server's requests, each after the earlier entries of its session; the first is always a request
+	first   []backlogEntry // those requests, each after the earlier entries of its session; the first is always a request
 	lines   map[messages.SessionID]*line
 	turns   list.List                 // of *line; the first is next, once the field first is empty
 	arrived engine.FIFO[backlogEntry] // newer than all other entries
@@ -68,7 +69,7 @@ func (b *backlog) sortIntoLines() {
 			b.lines[e.request.Session] = l
 		}
 		l.entries = append(l.entries, e)
-		if e.request.Conn == 0 {
+		if e.request.Session == 0 || stage.IsFence(&e.request) {
 			b.first = append(b.first, l.entries...)
 			b.endLine(e.request.Session)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -50,7 +51,9 @@ func TestBacklog(t *testing.T) {
 
 	add(1, 1, 2, 0, 0, 2) // 12 and 13 are the server's
 	xid++
-	b.add(messages.Request{Session: 2, Xid: xid}, 0) // the server closes the session
+	fence := stage.Fence(2)
+	fence.Xid = xid
+	b.add(fence, 0)
 	add(3)
 	round(2, 1, "12 13")
 	if !b.follow(&messages.SessionOwnership{Session: 2}) {
@@ -58,6 +61,11 @@ func TestBacklog(t *testing.T) {
 	}
 	round(9, 4, "13 11 14 15 move")
 	round(9, 3, "9 16 10")
+
+	add(1, 1, 2)
+	b.add(messages.Request{Session: 1, Op: messages.OpCloseSession}, 0) // an expiry gives the session's writes no priority
+	round(2, 2, "17 19")
+	round(2, 2, "18 0")
 	if !b.empty() {
 		t.Error("the backlog is not empty")
 	}

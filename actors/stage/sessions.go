@@ -3,6 +3,8 @@ package stage
 import (
 	"crypto/sha256"
 	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // SessionMark returns the bytes that end the password of every session that a custom stage opens from the client address remote. It
@@ -16,4 +18,17 @@ func SessionMark(remote string) []byte {
 	}
 	sum := sha256.Sum256([]byte(remote))
 	return sum[:8]
+}
+
+// fenceBody marks the request of a Fence. Prep reads nothing from the body of a close.
+const fenceBody = "troupe:fence"
+
+// Fence returns a request for this server's own prep that closes a stage's session, and that no later request of any session overtakes.
+func Fence(session messages.SessionID) messages.Request {
+	return messages.Request{Session: session, Op: messages.OpCloseSession, Body: []byte(fenceBody)}
+}
+
+// IsFence reports whether Fence has returned a request.
+func IsFence(r *messages.Request) bool {
+	return r.Conn == 0 && r.Op == messages.OpCloseSession && string(r.Body) == fenceBody
 }
