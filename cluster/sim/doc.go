@@ -105,7 +105,8 @@
 // Random faults rarely meet the moment between an offer and its commit. TestHeldMessages therefore stops a write or a reconnect at each
 // message and each fsync, tries each action and each pair of actions meanwhile, and then delivers or loses the messages (held_test.go). A
 // failure names its scenario for the flag -held.replay. follower_commit_test.go counts round trips, and checks the progress beside full and
-// hung disks, the leases of sessions and the comparison of digests. The patches .ci/mutants/follower-*.patch show that these tests can fail.
+// hung disks, the leases of sessions and the comparison of digests. The patches .ci/mutants/follower-*.patch show that these tests can
+// fail.
 //
 // # Flow control
 //

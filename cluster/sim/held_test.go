@@ -53,7 +53,8 @@ func (s heldScenario) String() string {
 func parseHeldScenario(t *testing.T, name string) (s heldScenario) {
 	t.Helper()
 	if parts := strings.Split(name, "/"); len(parts) == 5 {
-		writes, all := slices.Concat(heldWrites, heldReconnects), slices.Concat(writeObstacles(), reconnectObstacles())
+		writes := slices.Concat(heldWrites, heldReconnects)
+		all := slices.Concat(writeObstacles(), reconnectObstacles())
 		s.write = writes[max(slices.IndexFunc(writes, func(w heldWrite) bool { return w.name == parts[0] }), 0)]
 		s.obstacles = all[max(slices.IndexFunc(all, func(o obstacles) bool { return o.String() == parts[1] }), 0)]
 		for _, word := range strings.Split(parts[2], ",") {
@@ -271,8 +272,8 @@ func TestHeldMessages(t *testing.T) {
 	}
 	only := regexp.MustCompile(*heldPattern)
 	var selected []heldScenario
-	all := slices.Concat(heldScenarios(*heldSeed, heldWrites, writeObstacles()), heldScenarios(*heldSeed, heldReconnects, reconnectObstacles()))
-	for _, s := range all {
+	writes := heldScenarios(*heldSeed, heldWrites, writeObstacles())
+	for _, s := range slices.Concat(writes, heldScenarios(*heldSeed, heldReconnects, reconnectObstacles())) {
 		if name := s.String(); spread(hashOf(name))%*heldShares == *heldShare%*heldShares && only.MatchString(name) {
 			selected = append(selected, s)
 		}

@@ -95,7 +95,8 @@ func rejectImmediately(a *recorder, ctx actor.Context) bool {
 func reattachImmediately(a *recorder, ctx actor.Context) bool {
 	m, ok := ctx.Message().(*messages.Revalidated)
 	if v, isVerdict := ctx.Message().(*messages.ReconnectVerdict); isVerdict {
-		m, ok = &messages.Revalidated{Conn: v.Conn, Session: v.Session, Timeout: v.Timeout, Valid: v.Valid}, true
+		m = &messages.Revalidated{Conn: v.Conn, Session: v.Session, Timeout: v.Timeout, Valid: v.Valid}
+		ok = true
 	}
 	if !ok || a.kind != stage.NameRequest || !m.Valid {
 		return false

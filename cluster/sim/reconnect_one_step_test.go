@@ -109,7 +109,7 @@ func TestReconnectWithAWrongPasswordIsRefused(t *testing.T) {
 				e.expect("the session is granted", sceneSync, owner.usable)
 				question := e.hold(e.follower, "Reconnect")
 				owner.Password[0]++
-				owner.seen, owner.Zxid = 0, 0
+				owner.seen = 0
 				intruder := e.dial(e.follower, sceneTimeout, owner)
 				e.expect("the question is held", sceneSync, func() bool { return question.caught() && proposal.caught() })
 				meanwhile(e)
