@@ -49,7 +49,9 @@ func (c keptMessage) Message() any { return c.msg }
 
 func (a *braked) Receive(ctx actor.Context) {
 	msg := ctx.Message()
-	if _, commit := msg.(*messages.Commit); commit && a.by.on.CompareAndSwap(true, false) {
+	_, commit := msg.(*messages.Commit)
+	_, offer := msg.(*messages.Offer) // it lets the follower commit too
+	if (commit || offer) && a.by.on.CompareAndSwap(true, false) {
 		a.stand = true
 		a.by.self, a.by.root = ctx.Self(), ctx.ActorSystem().Root
 		close(a.by.held)
