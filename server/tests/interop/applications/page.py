@@ -3,7 +3,7 @@
 import pathlib
 import re
 
-PAGE = pathlib.Path(__file__).resolve().parents[3] / "cmd/troupe/manual/applications.md"
+PAGE = pathlib.Path(__file__).resolve().parents[4] / "cmd/troupe/manual/applications.md"
 
 
 def read():
