@@ -232,6 +232,11 @@ func versionOf(m messages.Membership) string {
 	return fmt.Sprintf("version %x (%s)", uint64(m.Version), strings.Join(ids, ", "))
 }
 
+// fullRelease returns the release, with the commit and the name of a custom build if there are any.
+func (f *Facts) fullRelease() string {
+	return strings.Join(strings.Fields(f.Release+" "+f.Commit+" "+f.Build), " ")
+}
+
 // releases adds a finding for each member whose release is unsupported, and a note if the other members run different releases.
 func (a *assessment) releases() {
 	by := map[string][]string{}
@@ -240,7 +245,7 @@ func (a *assessment) releases() {
 			a.find(Releases, Degraded, m.ID, "server %d runs Troupe %s, which is too old to serve together with this release: install this "+
 				"release there, and restart it", m.ID, m.Facts.Release)
 		} else if m.Facts != nil {
-			release := strings.Join(strings.Fields(m.Facts.Release+" "+m.Facts.Commit+" "+m.Facts.Build), " ")
+			release := m.Facts.fullRelease()
 			by[release] = append(by[release], strconv.Itoa(int(m.ID)))
 		}
 	}

@@ -17,6 +17,10 @@ func (a *assessment) compareSettings(all []*Member) {
 	for _, m := range all {
 		maps.Copy(keys, m.Facts.Security.shared)
 	}
+	advice := "give all of them the same value, and restart them"
+	if slices.ContainsFunc(all, func(m *Member) bool { return m.Facts.fullRelease() != all[0].Facts.fullRelease() }) {
+		advice = "if their files agree, the releases have different defaults, so finish the upgrade; otherwise " + advice
+	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		values, groups := groupBy(all, func(m *Member) string {
 			if strings.HasPrefix(key, "backup.") && m.Role == messages.Observer.String() { // only a leader saves backups
@@ -35,8 +39,7 @@ func (a *assessment) compareSettings(all []*Member) {
 			// Absolute paths alone may be one share at different mount points. A directory of the service is reported as a relative one.
 			severity, consequence = Degraded, ", so the location of the backups depends on the leader"
 		}
-		a.find(settingsDiffer, severity, 0, "the members differ in %s (%s)%s: give all of them the same value, and "+
-			"restart them", key, describeGroups(values, groups), consequence)
+		a.find(settingsDiffer, severity, 0, "the members differ in %s (%s)%s: %s", key, describeGroups(values, groups), consequence, advice)
 	}
 }
 

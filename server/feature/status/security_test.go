@@ -54,6 +54,19 @@ func TestSecurityFindings(t *testing.T) {
 	}
 }
 
+func TestSettingsMayDifferByReleaseDefaults(t *testing.T) {
+	member := func(id messages.ServerID, release, value string) *Member {
+		return &Member{ID: id, Facts: &Facts{Release: release, Security: &Security{shared: map[string]string{"followerCommit": value}}}}
+	}
+	for release, want := range map[string]bool{"0.7.0": true, "0.8.0": false} {
+		a := &assessment{Report: &Report{}}
+		a.compareSettings([]*Member{member(1, release, "false"), member(2, "0.8.0", "true")})
+		if len(a.Findings) != 1 || strings.Contains(a.Findings[0].Text, "finish the upgrade") != want {
+			t.Errorf("beside %s: %+v", release, a.Findings)
+		}
+	}
+}
+
 func TestOwnWarningsAreNotMasked(t *testing.T) {
 	list := latestWarnings([]byte(`{"level":"warn","component":"admin","message":"passwords are sent unencrypted"}
 {"level":"warn","component":"mine","message":"password hunter2"}`))
