@@ -47,3 +47,15 @@ func TestUpgradeIsNotRepeatedToTheSameLeader(t *testing.T) {
 		}
 	}
 }
+
+// The successor has not checked the session, so a barrier alone must not answer the reconnect.
+func TestTransferRepeatsAnUnfinishedReconnect(t *testing.T) {
+	for _, kind := range []stage.HandshakeKind{stage.Unchecked, stage.Resume, stage.Refuse} {
+		c := New(messages.MakeZxid(1, 5))
+		c.Submit([]messages.Request{stage.HandshakeAnswer{Kind: kind, Password: []byte("password")}.Request(1, 7, 1)})
+		c.catchUp(&failover.CatchUp{CatchUp: stage.CatchUp{Transferred: true}}, func(messages.ConnID) bool { return true })
+		if barriers := c.resubmitAfterCatchUp(); len(barriers) != 0 || len(c.reconnects) != 1 {
+			t.Errorf("kind %d: the successor receives %+v, and the questions %+v", kind, barriers, c.reconnects)
+		}
+	}
+}
