@@ -132,12 +132,23 @@ func (s *Server) controls() probes.Controls {
 
 func (s *Server) statusSources(memoryLimits *memory.Monitor, recoveries *recovery.Service) status.Sources {
 	return status.Sources{
-		Memory: memoryLimits, Recovery: recoveries, Backups: s.backups, Findings: s.features.Findings,
+		Memory: memoryLimits, Recovery: recoveries, Backups: s.backups, Findings: s.features.Findings, ChangedFiles: s.watchFiles(),
 		// Only a request calls these two, so the admin server exists by then.
 		Metrics:      func() []byte { return s.admin.MetricsText() },
 		SlowWrites:   func(by access.Caller) ([]byte, error) { return s.admin.SlowWrites(by) },
 		Certificates: &s.certificates, Keeper: s.options.Keeper, Uptime: s.uptime,
 		AdminAddress: s.AdminAddress, SecureAddress: s.SecureClientAddress, RecentLog: s.o.RecentLog, RecentWarnings: s.o.warningSource(),
+	}
+}
+
+// watchFiles returns a function that names the files which only a restart would apply.
+func (s *Server) watchFiles() func() []string {
+	changed := s.config.WatchFiles()
+	return func() []string {
+		if s.restart.Outdated() {
+			return append(changed(), "its binary")
+		}
+		return changed()
 	}
 }
 

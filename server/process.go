@@ -25,9 +25,9 @@ const startAbortTimeout = 2 * time.Second
 // callback, which may print information for the user.
 //
 // Serve returns nil after SIGTERM or SIGINT, and otherwise the reason why the server failed to start or cannot continue. If an operator
-// requests a restart (POST /restart), the process re-executes the binary at its original path and Serve does not return.
-// Before that, the server runs the binary with TROUPE_CHECK_START=1. In such a process, Serve only validates the configuration and
-// loads the files that it names.
+// requests a restart (POST /restart), Serve does not return: the process re-executes the binary at its original path or, with
+// TROUPE_EXIT_TO_RESTART=1, exits with code 75. Before that, the server runs the binary with TROUPE_CHECK_START=1. In such a process, Serve
+// only validates the configuration and loads the files that it names.
 //
 // The process must exit after Serve returns, because a server that was stopped during startup, or whose disk has failed, is not cleaned
 // up.

@@ -58,7 +58,7 @@ var (
 	quietVariables = map[string]bool{
 		"ZOO_CONF_DIR": true, "TROUPE_DEFAULTS": true, "TROUPE_CONFIG": true, "TROUPE_SERVER": true, "TROUPE_ADMIN": true,
 		"TROUPE_AUTH": true, "TROUPE_AUTH_FILE": true, "TROUPE_CONTEXT": true, "TROUPE_PROFILE": true,
-		"TROUPE_TIMEOUT": true, "TROUPE_FENCING_TOKEN": true, "TROUPE_AGE_KEY_FILE": true,
+		"TROUPE_TIMEOUT": true, "TROUPE_FENCING_TOKEN": true, "TROUPE_AGE_KEY_FILE": true, "TROUPE_EXIT_TO_RESTART": true,
 		"TROUPE_BENCH_FROM_ENV": true, // has no effect, but the admin/env of release 0.7 exports it
 	}
 	// quietPrefixes begin more of the latter.

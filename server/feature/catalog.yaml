@@ -199,6 +199,12 @@
         - code: settings_differ
           secret: true
           next: troupe help deployment
+    - meaning: "*Note.* A member's settings or binary have changed since it started."
+      fix: Run `troupe apply` or `troupe roll`.
+      kinds:
+        - code: restart_pending
+          text: it needs a restart to apply changed files
+          next: troupe roll
     - meaning: "*Note.* An entry of `leader.prefer` matches no voter that can lead."
       fix: Correct or remove it.
       kinds:

@@ -5,7 +5,8 @@
 // lines, a notice takes their place as soon as the destination accepts writes again.
 //
 // A restart re-executes the binary that is now at the original path. The process keeps its id, arguments, environment and working
-// directory, so a supervisor does not see it exit. The caller must close its resources first. Before that, Command.Check runs the binary
-// with a variable that makes server.Serve only validate the configuration, which works for any main function that reaches Serve. A check
-// must never start a second server, so it does not run a file that lacks the variable's name, such as a wrapper script.
+// directory, so a supervisor does not see it exit. Only with TROUPE_EXIT_TO_RESTART=1 does the process exit instead. The caller must close
+// its resources first. Before that, Command.Check runs the binary with a variable that makes server.Serve only validate the configuration,
+// which works for any main function that reaches Serve. A check must never start a second server, so it does not run a file that lacks the
+// variable's name, such as a wrapper script.
 package process

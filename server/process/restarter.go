@@ -14,8 +14,16 @@ import (
 // Restarter restarts the current process. It is safe for concurrent use.
 type Restarter struct {
 	program   string
+	started   os.FileInfo // of the binary that this process runs; nil if unknown
 	requested chan struct{}
 }
+
+const (
+	// exitVariable is set to 1 by a service manager that starts the server again after the exit code exitRestart, as the shipped systemd
+	// unit does. The new process then has the service's current command line and environment.
+	exitVariable = "TROUPE_EXIT_TO_RESTART"
+	exitRestart  = 75 // EX_TEMPFAIL
+)
 
 // restartDelay postpones the restart so that the HTTP response can reach the client that requested it.
 const restartDelay = 100 * time.Millisecond
@@ -29,6 +37,7 @@ func NewRestarter() *Restarter {
 		return r
 	}
 	r.program = own
+	r.started, _ = os.Stat(own) // nil on failure
 	typed, err := exec.LookPath(os.Args[0])
 	if err == nil {
 		typed, err = filepath.Abs(typed)
@@ -77,9 +86,22 @@ func (r *Restarter) Ask() error {
 // Program returns the path of the binary that a restart executes.
 func (r *Restarter) Program() string { return r.program }
 
-// Replace re-executes the process and returns only on failure. On Linux, if the new file cannot be executed, Replace passes the error
-// to the report callback and re-executes the old binary, which the kernel keeps available while the process is running.
+// Outdated reports whether a restart would execute another file than the one that this process runs. On a nil Restarter it returns false.
+func (r *Restarter) Outdated() bool {
+	if r == nil || r.started == nil {
+		return false
+	}
+	now, err := os.Stat(r.program)
+	return err == nil && !os.SameFile(now, r.started)
+}
+
+// Replace re-executes the process, or exits if the service manager restarts it, and returns only on failure. On Linux, if the new file
+// cannot be executed, Replace passes the error to the report callback and re-executes the old binary, which the kernel keeps available
+// while the process is running.
 func (r *Restarter) Replace(report func(error)) error {
+	if os.Getenv(exitVariable) == "1" {
+		os.Exit(exitRestart)
+	}
 	err := syscall.Exec(r.program, os.Args, os.Environ())
 	err = fmt.Errorf("restart as %s: %w", r.program, err)
 	if runtime.GOOS == "linux" {

@@ -21,7 +21,7 @@ func TestServiceFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"Restart=on-failure", "RestartPreventExitStatus=2", "StartLimitIntervalSec=0", "RestartSec=5"} {
+	for _, line := range []string{"Restart=on-failure", "RestartPreventExitStatus=2", "StartLimitIntervalSec=0", "RestartSec=1"} {
 		if !strings.Contains(string(text), "\n"+line+"\n") {
 			t.Errorf("%s is missing", line)
 		}

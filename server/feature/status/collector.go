@@ -43,6 +43,8 @@ type Sources struct {
 	Backups  *backup.Service
 	Findings func() []feature.Finding // of all features
 	Metrics  func() []byte            // returns all metrics in Prometheus format
+	// ChangedFiles names the files that differ from those that the server has started with. It may block.
+	ChangedFiles func() []string
 	// SlowWrites runs the admin command slow_writes.
 	SlowWrites func(access.Caller) ([]byte, error)
 
@@ -216,6 +218,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	f := CoreFacts(env) // after the waits, so that it is current
 	f.Watches, f.Responsive = watches, watches != nil || view == nil || view != env.View()
 	f.Disks, f.Certificates = slices.Clone(files.disks), append([]Certificate{}, files.certificates...)
+	f.findings = files.findings
 	if f.Outage != nil {
 		f.Outage.Reason = access.WithoutCause(f.Outage.Reason)
 	}

@@ -2,10 +2,12 @@ package status
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	files "github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // disk is a directory whose free space is monitored.
@@ -23,6 +25,7 @@ type disk struct {
 type fileFacts struct {
 	disks        []Disk
 	certificates []Certificate
+	findings     []feature.Finding
 }
 
 func (c *Collector) sampleDisks() {
@@ -76,6 +79,10 @@ func (c *Collector) readFiles() (f fileFacts) {
 		f.certificates = append(f.certificates, Certificate{
 			UsedFor: e.Use, Kind: kindOf(e.What), File: e.File, Ends: e.Ends.UTC(), LifetimeSeconds: int64(e.Lifetime / time.Second),
 		})
+	}
+	if changed := c.from.ChangedFiles(); len(changed) > 0 {
+		text := "it needs a restart to apply the changes in " + strings.Join(changed, " and ")
+		f.findings = []feature.Finding{{Code: RestartPending, Text: text, Next: feature.KindOf(RestartPending).Next}}
 	}
 	return f
 }

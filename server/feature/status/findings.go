@@ -21,6 +21,7 @@ const (
 	unlistedLearner  = "unlisted_learner"
 	Memberships      = "memberships_differ"
 	Releases         = "releases_differ"
+	RestartPending   = "restart_pending"
 	LogFull          = "log_full"
 	DiskLow          = "disk_low"
 	DiskFillsUp      = "disk_fills_up"

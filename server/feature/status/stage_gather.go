@@ -27,7 +27,8 @@ const followUpTimeout = 500 * time.Millisecond
 
 // serveFacts handles callFacts. Texts that may name a node are sent only to verified members.
 func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer io.Writer) error {
-	f := factsResponse{Facts: c.Facts(ctx), Findings: c.from.Findings()}
+	facts := c.Facts(ctx)
+	f := factsResponse{Facts: facts, Findings: append(c.from.Findings(), facts.findings...)}
 	f.Security = nil                                         // see callSecurity
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout) // a failing dial-back must not make this server appear unreachable
 	defer cancel()
