@@ -1,9 +1,9 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,10 +51,10 @@ func (c *command) showMember(r *status.Report) error {
 		one = (&status.Report{Members: []status.Member{*m}}).Overview().Members[0]
 	}
 	return c.Print(c.cmd, one, func(w io.Writer) {
-		fmt.Fprintf(w, "server %s: %s\n", idOf(*m), m.State)
+		fmt.Fprintln(w, c.sentence(r, fmt.Sprintf("server %s: %s", idOf(*m), m.State)))
 		for _, f := range r.Findings {
 			if f.Member == m.ID {
-				fmt.Fprintf(w, "%s: %s\n", f.Severity, c.sentence(f.Text))
+				fmt.Fprintf(w, "%s: %s\n", f.Severity, c.sentence(r, f.Text))
 				if next := c.next(f.Next); f.Next != fmt.Sprintf("troupe status %d", m.ID) {
 					fmt.Fprintf(w, "  next: %s\n", printable(next))
 				}
@@ -77,11 +77,7 @@ func (c *command) showMember(r *status.Report) error {
 
 // writeUnreachableHelp prints commands for diagnosing a member that does not respond.
 func (c *command) writeUnreachableHelp(w io.Writer, r *status.Report, m *status.Member) {
-	host := "its machine"
-	if len(m.Addresses) > 0 { // host:port:port
-		host, _, _ = net.SplitHostPort(m.Addresses[0][:strings.LastIndexByte(m.Addresses[0], ':')])
-	}
-	fmt.Fprintf(w, "  on %s:\n", printable(host))
+	fmt.Fprintf(w, "  on %s:\n", printable(cmp.Or(hostOf(*m), "its machine")))
 	fmt.Fprintln(w, "    systemctl status troupe        # is it running? Or: docker ps, kubectl get pods")
 	fmt.Fprintln(w, "    journalctl -u troupe -n 50     # the last lines show why it exited")
 	fmt.Fprintln(w, "    systemctl restart troupe       # or: troupe serve zoo.cfg")

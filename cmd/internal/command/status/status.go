@@ -161,7 +161,9 @@ func (c *command) next(command string) string {
 }
 
 // sentence returns the text of a finding for printing.
-func (c *command) sentence(text string) string { return printable(operate.Suggest(c.cmd, text)) }
+func (c *command) sentence(r *status.Report, text string) string {
+	return printable(operate.Suggest(c.cmd, withHost(r, text)))
+}
 
 func isTerminal(w io.Writer) bool {
 	f, ok := w.(interface{ Fd() uintptr })

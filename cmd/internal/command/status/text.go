@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages/text"
@@ -16,8 +15,8 @@ import (
 
 // write prints a report in human-readable form: the health status, suggested commands, and then the metrics.
 func (c *command) write(w io.Writer, r *status.Report) {
-	fmt.Fprintf(w, "%s: %s\n", verdict(r), c.sentence(headline(r)))
-	c.findings(w, r.Findings)
+	fmt.Fprintf(w, "%s: %s\n", verdict(r), c.sentence(r, headline(r)))
+	c.findings(w, r)
 	if len(r.Members) == 0 { // the server has no ensemble yet
 		return
 	}
@@ -54,7 +53,8 @@ func headline(r *status.Report) string {
 
 // findings prints each finding with its suggested command. The text of the first finding is skipped because it is already in the
 // headline, unless that finding is only a note.
-func (c *command) findings(w io.Writer, list []status.Finding) {
+func (c *command) findings(w io.Writer, r *status.Report) {
+	list := r.Findings
 	lastNext := ""
 	if len(list) > 0 && list[0].Severity != status.Note {
 		lastNext = c.next(list[0].Next)
@@ -62,7 +62,7 @@ func (c *command) findings(w io.Writer, list []status.Finding) {
 		list = list[1:]
 	}
 	for _, f := range list {
-		fmt.Fprintf(w, "%s: %s\n", f.Severity, c.sentence(f.Text))
+		fmt.Fprintf(w, "%s: %s\n", f.Severity, c.sentence(r, f.Text))
 		if next := c.next(f.Next); next != lastNext {
 			lastNext = next
 			fmt.Fprintf(w, "  next: %s\n", printable(next))
@@ -70,10 +70,9 @@ func (c *command) findings(w io.Writer, list []status.Finding) {
 	}
 }
 
-// table prints one line per member.
+// table prints one line per member. It adds the hosts only if the addresses do not show them, so that it usually fits in 80 columns.
 func table(w io.Writer, r *status.Report) {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) // fits in 80 columns with typical host names
-	fmt.Fprintln(t, "member\tstate\taddress\tbehind\tclients\tdisk free\tup")
+	rows := [][]string{{"member", "state", "address", "behind", "clients", "disk free", "up"}}
 	for _, m := range r.Members {
 		clients, free, up := "-", "-", "-"
 		if f := m.Facts; f != nil {
@@ -82,10 +81,15 @@ func table(w io.Writer, r *status.Report) {
 				free = text.FormatSize(f.Disks[0].FreeBytes)
 			}
 		}
-		at := printable(orDash(m.ClientAddress))
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", idOf(m), m.State, at, behind(r, m), clients, free, up)
+		rows = append(rows, []string{idOf(m), string(m.State), orDash(m.ClientAddress), behind(r, m), clients, free, up})
 	}
-	_ = t.Flush() // write errors are detected when the command ends
+	if slices.ContainsFunc(r.Members, addressHidesHost) {
+		rows[0] = append(rows[0], "host")
+		for i, m := range r.Members {
+			rows[i+1] = append(rows[i+1], orDash(hostOf(m)))
+		}
+	}
+	writeRows(w, rows)
 }
 
 // idOf formats a member's id. It returns "-" for a standalone server, which has none.
