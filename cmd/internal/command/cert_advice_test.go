@@ -56,10 +56,11 @@ func TestCertAdvice(t *testing.T) {
 		}
 	}
 	files := runCert(t, dir, "init zk1 zk2 zk3", "cert client app", "cert renew")
-	if out := certOutput(t, dir, "revoke zk1 zk2 zk3 --superseded"); !strings.HasPrefix(out, "First install") ||
-		strings.Count(out, "member.pem") != 3 || strings.Contains(out, "warning") {
+	if out := certOutput(t, dir, "revoke zk1 zk2 zk3 --superseded"); !strings.Contains(out, "troupe apply") ||
+		strings.Contains(out, "warning") {
 		t.Errorf("wrong advice for superseded certificates:\n%s", out)
 	}
+	expect("revoke app --superseded", "First install", true)
 	expect("revoke app", "First install", false)
 	nameless := certtest.New(t, "foreign").Store(certtest.Named(""))
 	provisionIn(t, dir, "cert revoke --dir DIR "+nameless, 1, "(no subject)")

@@ -146,26 +146,27 @@ func TestInitWarnsAboutTheNameOfTheOnlyHost(t *testing.T) {
 
 func TestInitCountsTheVotersInTheConfigurations(t *testing.T) {
 	dir := cmdtest.MemoryDir(t)
-	initWarnings(t, dir, "a b c")
-	initWarnings(t, dir, "d e --add")
-	editHosts(t, dir, "peerType=observer\n", "d", "e")
-	provisionIn(t, dir, "cert revoke a b --dir DIR", 1, "lose its quorum")
+	ip := strings.NewReplacer("#", "127.0.0.1") // the steps are printed for members on this machine
+	initWarnings(t, dir, ip.Replace("#1 #2 #3"))
+	initWarnings(t, dir, ip.Replace("#4 #5 --add"))
+	editHosts(t, dir, "peerType=observer\n", ip.Replace("#4"), ip.Replace("#5"))
+	provisionIn(t, dir, ip.Replace("cert revoke #1 #2 --dir DIR"), 1, "lose its quorum")
 	for _, step := range []struct {
 		args   string
 		expect int
 		roll   bool
-	}{{"f --replace e", 3, false}, {"--remove c", 2, true}, {"--add g", 3, true}, {"--add h", 3, false}, {"--remove h", 3, false}} {
-		r := cmdtest.RunWith(t, plain.NewRoot(), Execute, append(strings.Fields("init "+step.args), "--out", dir)...)
-		if r.Err != nil || loadHost(t, dir, "a").Join.BootstrapExpect != step.expect || strings.Contains(r.Stdout, "troupe roll") != step.roll ||
-			strings.Contains(r.Stdout, "roll --force") != (step.expect == 2) ||
-			strings.Contains(r.Stdout, "copy member-ca.pem") != strings.Contains(step.args, "--re") {
+	}{{"#6 --replace #5", 3, false}, {"--remove #3", 2, true}, {"--add #7", 3, true}, {"--add #8", 3, false}, {"--remove #8", 3, false}} {
+		r := cmdtest.RunWith(t, plain.NewRoot(), Execute, append(strings.Fields("init "+ip.Replace(step.args)), "--out", dir)...)
+		if r.Err != nil || loadHost(t, dir, ip.Replace("#1")).Join.BootstrapExpect != step.expect ||
+			strings.Contains(r.Stdout, "troupe roll") != step.roll || strings.Contains(r.Stdout, "roll --force") != (step.expect == 2) ||
+			strings.Contains(r.Stdout, "troupe leave") != strings.Contains(step.args, "--re") {
 			t.Errorf("%s: %v", step.args, r)
 		}
 	}
-	if !loadHost(t, dir, "f").Join.Observer || loadHost(t, dir, "g").Join.BootstrapExpect != 3 {
+	if !loadHost(t, dir, ip.Replace("#6")).Join.Observer || loadHost(t, dir, ip.Replace("#7")).Join.BootstrapExpect != 3 {
 		t.Error("a new host has the wrong role or expects too few voters")
 	}
-	provisionIn(t, dir, "cert revoke h --dir DIR", 0, "")
+	provisionIn(t, dir, ip.Replace("cert revoke #8 --dir DIR"), 0, "")
 }
 
 func TestInitWarnsWithoutCurrentSettings(t *testing.T) {

@@ -45,7 +45,7 @@ func TestInitRevokesRemovedHosts(t *testing.T) {
 			if c.moved {
 				removeProvisioned(t, dir, "c")
 			}
-			if out := initOutput(t, dir, c.args); !strings.Contains(out, "copy member-ca.pem") || strings.Contains(out, "cert revoke") {
+			if out := initOutput(t, dir, c.args); !strings.Contains(out, "troupe apply") || strings.Contains(out, "cert revoke") {
 				t.Errorf("wrong steps:\n%s", out)
 			}
 			removed := provisionedFiles(t, dir)
@@ -132,7 +132,7 @@ func TestInitKeepsTheQuorumOfMembersInItsDirectory(t *testing.T) {
 		}
 		out := initOutput(t, dir, c.args)
 		valid := accepted(t, provisionedFiles(t, dir)["a/member-ca.pem"], first["c/member.pem"])
-		if valid != c.deferred || strings.Contains(out, "troupe cert revoke c") != c.deferred {
+		if valid != c.deferred || strings.Contains(out, "troupe cert revoke") != c.deferred {
 			t.Errorf("%+v: c is accepted: %t\n%s", c, valid, out)
 		}
 	}

@@ -200,13 +200,13 @@ func TestInitSetsTheKeysForZones(t *testing.T) {
 	dir := t.TempDir()
 	provisionIn(t, dir, "init zk1 zk2 zk3 --out DIR --leader-prefer zk1,zk4", 2, `"zk4": expected one of the HOST arguments`)
 	provisionIn(t, dir, "init zk1 fd00::2 zk3 --out DIR --leader-prefer ZK1,[fd00::2] --follower-commit=false", 0, "")
-	provisionIn(t, dir, "init zk4 --replace zk1 --out DIR", 0, "zk1 was a preferred leader")
+	provisionIn(t, dir, "init zk4 --replace zk1 --out DIR", 0, "a preferred leader was removed")
 	for _, host := range []string{"zk3", "zk4"} {
 		c, warnings, err := config.Load(filepath.Join(dir, host, "zoo.cfg"), nil, nil)
 		if err != nil || len(warnings) > 0 {
 			t.Fatalf("%s: %v, %v", host, warnings, err)
 		}
-		if c.Ensemble.FollowerCommit || !slices.Equal(c.Ensemble.LeaderPrefer, []string{"ZK1", "[fd00::2]"}) {
+		if c.Ensemble.FollowerCommit || !slices.Equal(c.Ensemble.LeaderPrefer, []string{"zk4", "[fd00::2]"}) {
 			t.Errorf("%s has\n%s", host, c.Text)
 		}
 	}

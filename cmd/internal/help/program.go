@@ -23,6 +23,7 @@ var flagGroups = []FlagGroup{
 	{Title: "Restore", Command: "serve", Flags: "restore*"},
 	{Title: "Logging and profiling", Command: "serve", Flags: "log-* pprof"},
 
+	{Title: "Host", Command: "init", Flags: "add observer remove replace alias listen-all"},
 	{Title: "Port", Command: "init", Flags: "*-port"},
 	{Title: "Security", Command: "init", Flags: "*-clients cert-logins require-client-certs open-root days"},
 	{Title: "Backup", Command: "init", Flags: "*backup*"},

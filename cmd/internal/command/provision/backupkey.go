@@ -117,8 +117,10 @@ func (i *initCommand) encryptBackups(cmd *cobra.Command) error {
 		}
 		b.add(secret, key, adminDir, backupKeyFile) // first, so that the repetition of an interrupted command uses the same key
 	}
+	needsRestart := false // a changed key file is reloaded
 	for _, c := range configs {
 		if c.get(backupKeySetting) == "" {
+			needsRestart = true
 			c.set(backupKeySetting, "./"+backupKeyFile)
 		}
 		b.replace(secret, key, string(c.host), backupKeyFile)
@@ -136,9 +138,7 @@ func (i *initCommand) encryptBackups(cmd *cobra.Command) error {
 		return err
 	}
 	b.replace(public, stored, adminDir, settingsFile)
-	return commit(cmd, b, fmt.Sprintf("Updated %s. Copy %s and zoo.cfg to each host, where only the server's user should be able to read "+
-		"the key.\nA changed key needs no restart. If %s is new in zoo.cfg, run:\n\n  . %s\n  troupe roll\n%s",
-		i.out, backupKeyFile, backupKeySetting, i.envPath(), backupKeyAdvice(i.out)))
+	return commit(cmd, b, fmt.Sprintf("Updated %s. %s%s", i.out, s.applyAdvice(i.out, needsRestart), backupKeyAdvice(i.out)))
 }
 
 // exportBackupKey adds the line of the template to the file env, and keeps the user's edits.

@@ -86,13 +86,13 @@ func NewCert() *cobra.Command {
 	revoke := &cobra.Command{
 		Use: "revoke HOST or NAME or FILE...", Short: "Revoke the certificates of members and clients", Long: revokeLong,
 		Example: "  troupe cert revoke billing --dir prod\n  troupe cert revoke zk1 --superseded --dir prod",
-		Args:    cobra.MinimumNArgs(1), RunE: locked(&c.dir, c.revoke),
+		Args:    cobra.MinimumNArgs(1), RunE: Locked(&c.dir, c.revoke),
 	}
 	revoke.Flags().BoolVar(&c.superseded, "superseded", false, "revoke only the certificates that a renewal has replaced")
 	rotate := &cobra.Command{
 		Use: "rotate-ca trust|issue|finish", Short: "Replace the CAs in three steps", Long: rotateLong,
 		Example: "  troupe cert rotate-ca trust --dir prod", Args: cobra.ExactArgs(1), ValidArgs: []string{"trust", "issue", "finish"},
-		RunE: locked(&c.dir, c.rotate),
+		RunE: Locked(&c.dir, c.rotate),
 	}
 	rotate.Flags().StringVar(&c.only, "ca", "", "replace only the CA of this `kind`: member or client")
 	addRenewDays(rotate.Flags(), &c.renewDays)
@@ -108,7 +108,7 @@ type planner func(b *batch, names []string, aliases []host) ([]holder, error)
 
 // writing returns a subcommand that writes the planned files and lists them.
 func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error {
-	return locked(&c.dir, func(cmd *cobra.Command, names []string) error {
+	return Locked(&c.dir, func(cmd *cobra.Command, names []string) error {
 		err := checkDays(cmd.Flags())
 		var aliases []host
 		for _, text := range c.aliases {
@@ -118,7 +118,8 @@ func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error
 		if err != nil {
 			return cmdline.UsageError{Err: err}
 		}
-		if _, err := loadSettings(c.dir); err != nil {
+		s, err := loadSettings(c.dir)
+		if err != nil {
 			return err
 		}
 		b := &batch{dir: c.dir}
@@ -129,10 +130,16 @@ func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error
 		if err == nil {
 			err = c.print(cmd, holders)
 		}
-		if err == nil {
-			fmt.Fprintln(cmd.OutOrStdout(), "\nCopy each file to the machine that uses it. A member needs no restart.")
+		if err != nil {
+			return err
 		}
-		return err
+		if slices.ContainsFunc(holders, func(h holder) bool { return h.kind == client || indexOf(s.Hosts, host(h.name)) < 0 }) {
+			fmt.Fprintln(cmd.OutOrStdout(), "\nCopy each file that is not for a host of this ensemble to the machine that uses it.")
+		}
+		if slices.ContainsFunc(holders, func(h holder) bool { return h.kind == member && indexOf(s.Hosts, host(h.name)) >= 0 }) {
+			fmt.Fprint(cmd.OutOrStdout(), "\n", s.applyAdvice(c.dir, false))
+		}
+		return nil
 	})
 }
 

@@ -30,7 +30,7 @@ func sharedFiles() []file {
 }
 
 // newEnsemble returns all files of a new ensemble.
-func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time) (*batch, error) {
+func newEnsemble(dir string, s *settings, alerts string, change *hostChange, now time.Time) (*batch, error) {
 	b := &batch{dir: dir, fresh: []string{adminDir}}
 	password := rand.Text()
 	initial, err := users.Initial(adminUser, password)
@@ -65,7 +65,7 @@ func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time
 		clients = append(clients, adminUser)
 	}
 	for _, name := range clients {
-		if err := b.addClient(name, cas[client], contents[member.caFile()], days, now); err != nil {
+		if err := b.addClient(name, cas[client], contents[member.caFile()], change.days, now); err != nil {
 			return nil, err
 		}
 	}
@@ -82,7 +82,7 @@ func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time
 		return nil, err
 	}
 	b.add(public, stored, adminDir, settingsFile)
-	return b, b.addHosts(&hostChange{added: s.Hosts, days: days}, s, nil, cas[member], shared, now)
+	return b, b.addHosts(change, s, nil, cas[member], shared, now)
 }
 
 // addHosts adds the directories of members, which contact the hosts in s when they start. They get the settings of the existing hosts or,
@@ -99,6 +99,9 @@ func (b *batch) addHosts(c *hostChange, s *settings, existing []*hostConfig, iss
 		}
 		if indexOf(s.Observers, h) >= 0 {
 			config.set("peerType", "observer")
+		}
+		for _, a := range c.assignments {
+			config.set(a.key, a.value)
 		}
 		keyStore, err := issuer.issue(memberSubject(h, c.aliases...), c.days, now)
 		if err != nil {
@@ -142,9 +145,10 @@ type hostChange struct {
 	observers      bool   // the added hosts never vote
 	listenAll      bool   // they listen on all interfaces, even if the other hosts do not
 	days           int    // the validity of their certificates
-	aliases        []host // set by inheritAliases
-	resized        bool   // set by changeHosts if it has changed the bootstrapExpect of a remaining host
-	revokeLater    bool   // set by changeHosts if the removed hosts must leave before their certificates are revoked
+	aliases        []host // in their certificates; inheritAliases adds those of the other hosts
+	assignments    []assignment
+	needsRestart   bool // set by changeHosts if it has changed a setting of the remaining hosts, apart from join
+	revokeLater    bool // set by changeHosts if the removed hosts must leave before their certificates are revoked
 }
 
 // changeHosts returns the files that apply a change to the ensemble in dir, and its new settings.
@@ -166,8 +170,14 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 	remaining.BootstrapExpect = next.expected()
 	remaining.ListenAll = old.ListenAll || c.listenAll
 	b := &batch{dir: dir}
+	applied, _ := LoadApplied(dir) // troupe apply reports a damaged record
+	isSetUp := func(h host) bool { return applied.IsSetUp(string(h)) }
+	if slices.ContainsFunc(old.Hosts, isSetUp) && !slices.ContainsFunc(remaining.Hosts, isSetUp) {
+		b.risk("no remaining host has the data yet: first run troupe apply")
+	}
 	for _, config := range configs {
 		config.setJoin(&next)
+		b.updatePreferred(config, c)
 		before, _ := strconv.Atoi(config.get("bootstrapExpect")) // a missing value stays so
 		after := before
 		if before == old.expected() {
@@ -176,7 +186,7 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 			after = min(before, next.voters())
 		}
 		if after != before {
-			c.resized = true
+			c.needsRestart = true
 			config.set("bootstrapExpect", strconv.Itoa(after))
 		}
 	}
@@ -194,7 +204,7 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 		}
 	}
 	if len(c.added) > 0 {
-		b.inheritAliases(c, old.Hosts)
+		b.inheritAliases(c, old)
 		if err := b.extend(c, remaining, configs, members, now); err != nil {
 			return nil, nil, err
 		}
@@ -250,8 +260,7 @@ func (s *settings) expected() int { return min(s.BootstrapExpect, s.voters()) }
 func (s *settings) without(removed, added []host) (*settings, error) {
 	for _, h := range added {
 		if i := indexOf(s.Hosts, h); i >= 0 {
-			return nil, fmt.Errorf("%s is already a host of this ensemble: to set up a new machine with that name, copy its existing directory "+
-				"again", s.Hosts[i])
+			return nil, fmt.Errorf("%s is already a host of this ensemble: to set up a new machine with that name, run troupe apply", s.Hosts[i])
 		}
 	}
 	verb := "replace"

@@ -66,8 +66,10 @@ func (b *batch) newConfig(h host, s *settings, existing []*hostConfig) (*hostCon
 	return c, nil
 }
 
-// inheritAliases gives a change the aliases that the current certificates of all hosts share.
-func (b *batch) inheritAliases(c *hostChange, hosts []host) {
+// inheritAliases gives a change the aliases of the first troupe init, and those that the current certificates of all hosts share.
+func (b *batch) inheritAliases(c *hostChange, s *settings) {
+	hosts := s.Hosts
+	c.aliases = append(c.aliases, s.Aliases...)
 	l, _ := loadLedger(b.dir) // recordIssued reports a damaged record
 	holders := map[host]int{}
 	known := 0
@@ -83,6 +85,7 @@ func (b *batch) inheritAliases(c *hostChange, hosts []host) {
 	for _, name := range slices.Sorted(maps.Keys(holders)) {
 		switch {
 		case holders[name] == 1 && indexOf(hosts, name) >= 0: // the host's own name
+		case indexOf(c.aliases, name) >= 0:
 		case holders[name] == known && known > 1: // a single host's aliases may be its own addresses
 			c.aliases = append(c.aliases, name)
 		default:
@@ -167,7 +170,7 @@ func (b *batch) inheritFiles(c *hostConfig, existing []*hostConfig) error {
 }
 
 // localName returns the path in a setting relative to its host's directory, if it is in that directory.
-func localName(value string) string { return filepath.Clean(strings.TrimPrefix(value, "/etc/troupe/")) }
+func localName(value string) string { return filepath.Clean(strings.TrimPrefix(value, InstallDir+"/")) }
 
 // copyFiles gives a new host a file of the existing hosts, or the files in a directory, and reports whether it has that name afterward.
 // It never copies a keystore or its password, which identify a host.

@@ -3,7 +3,6 @@ package provision
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
@@ -22,23 +20,22 @@ import (
 const initLong = `Writes the files of a secure ensemble: TLS only, separate CAs for members and clients, required logins, a join token,
 the user admin, a root that only admin can change, and daily backups. The command contacts no host and never replaces a key or password.
 
-  DIR/HOST/   zoo.cfg and its files. Run troupe serve DIR/HOST/zoo.cfg, or copy the files to /etc/troupe on HOST.
+  DIR/HOST/   zoo.cfg and its files. troupe apply installs them on HOST, and troupe serve DIR/HOST/zoo.cfg runs them here.
   DIR/admin/  The CA keys, admin's password, the shell file env, and a Prometheus configuration. No server needs this directory.
 
 A HOST is the DNS name or the IP address at which clients and the other members reach a member. A member with an IP address
 listens only on that address, and one with a DNS name listens on all interfaces. If no interface has the IP address, as with a cloud's
-public address, pass --listen-all, and restrict the ports with a firewall. It also applies to hosts that you add later, and can be
-passed with --add, --observer or --replace for only those hosts.
+public address, pass --listen-all, and restrict the ports with a firewall. Later hosts inherit it, or can get it alone.
+
+In an existing DIR, --set and --unset change the named hosts, or else all. Other users can see a command line, so put no password there.
 
 --add, --observer and --replace write the directories of further hosts in DIR. They get the remaining hosts' current settings, the files
 that those name, and the aliases that all certificates share. --remove and --replace drop hosts, and revoke their certificates in each
-member-ca.pem; if members that run in DIR would lose their quorum, that becomes a printed step. These flags also change join= in each
-zoo.cfg, bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and unedited host lists
-in admin/env and the Prometheus configuration.
+member-ca.pem; if members that run in DIR would lose their quorum, that becomes a printed step. These flags also update join,
+leader.prefer, unedited host lists in DIR/admin, and bootstrapExpect if the voters fall below or return to their original number.
 
 --encrypt-backups creates the key file DIR/admin/backup.key, gives each host a copy and backup.keyFile, and makes admin/env export
-$TROUPE_AGE_KEY_FILE. It is the default for an absolute or s3:// --backup-dir, unless you pass --encrypt-backups=false. Without HOST,
-it applies to the ensemble in DIR, and gives the hosts an existing key file again. See troupe help backup-and-restore.
+$TROUPE_AGE_KEY_FILE. Without HOST, it applies to the ensemble in DIR, and gives the hosts an existing key file again.
 
 With --follow-zookeeper, the members copy a running ZooKeeper, and also accept clients without TLS or a login. After troupe takeover,
 --finish-migration changes each zoo.cfg in DIR to the usual settings, and keeps your other edits. Pass --plaintext-clients,
@@ -62,6 +59,8 @@ type initCommand struct {
 	force        bool
 	password     bool
 	replace      []string
+	aliases      []string
+	set, unset   []string
 }
 
 // NewInit returns the init command. The argument is the contents of the file with the Prometheus alerting rules.
@@ -72,15 +71,19 @@ func NewInit(alerts string) *cobra.Command {
 		Short: "Write the configuration, certificates and secrets of a secure ensemble",
 		Long:  initLong,
 		Example: "  troupe init zk1 zk2 zk3 --out prod\n  troupe init 127.0.0.11 127.0.0.12 127.0.0.13 --out demo\n" +
+			"  troupe init --set maxClientCnxns=200 --out prod\n" +
 			"  troupe init zk4 --out prod --replace zk3\n  troupe init --observer zk5 --out prod\n  troupe init --remove zk5 --out prod",
 		Args:              i.checkArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE:              locked(&i.out, i.run),
+		RunE:              Locked(&i.out, i.run),
 	}
 	i.settingFlags = i.settings.flags()
 	set := c.Flags()
 	set.AddFlagSet(i.settingFlags)
 	set.StringVar(&i.out, "out", "", "`directory` to write to (required)")
+	set.StringArrayVar(&i.set, "set", nil, "give zoo.cfg the setting `KEY=VALUE`; can be repeated")
+	set.StringArrayVar(&i.unset, "unset", nil, "remove the setting `KEY` from zoo.cfg; can be repeated")
+	set.StringSliceVar(&i.aliases, "alias", nil, "additional DNS `name` or IP address in the new certificates, such as a load balancer's")
 	set.BoolVar(&i.add, "add", false, "add the hosts to the ensemble in --out")
 	set.BoolVar(&i.observer, "observer", false, "like --add, but the hosts never vote; the default if --replace names only observers")
 	set.BoolVar(&i.remove, "remove", false, "drop the hosts from the ensemble in --out, and revoke them")
@@ -97,18 +100,28 @@ func (i *initCommand) checkArgs(cmd *cobra.Command, args []string) error {
 	if i.finish || i.password {
 		return cobra.ExactArgs(0)(cmd, args)
 	}
-	if i.settings.EncryptBackups {
+	if i.settings.EncryptBackups || i.assigns() {
 		return cobra.MaximumNArgs(maxHosts)(cmd, args)
 	}
 	return cobra.RangeArgs(1, maxHosts)(cmd, args)
 }
 
+func (i *initCommand) assigns() bool { return len(i.set)+len(i.unset) > 0 }
+
+// exists reports whether the output directory has an ensemble.
+func (i *initCommand) exists() bool {
+	_, err := os.Stat(filepath.Join(i.out, adminDir, settingsFile))
+	return err == nil
+}
+
 func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	hosts, err := parseHosts(args)
+	aliases, errAliases := parseHosts(i.aliases)
+	assignments, errSet := parseAssignments(i.set, i.unset, len(hosts) > 0 && i.exists())
 	replaced, errReplaced := parseHosts(i.replace)
 	extend := i.add || i.observer || i.remove || cmd.Flags().Changed("replace")
 	errFlags := errors.Join(i.check(extend, len(args)), checkDays(cmd.Flags()))
-	if err := errors.Join(err, errReplaced, errFlags, i.settings.checkZooKeeper(hosts)); err != nil {
+	if err := errors.Join(err, errAliases, errSet, errReplaced, errFlags, i.settings.checkZooKeeper(hosts)); err != nil {
 		return cmdline.UsageError{Err: err}
 	}
 	if err := i.settings.checkPreferred(hosts); err != nil {
@@ -125,14 +138,19 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 		return i.updatePassword(cmd)
 	case i.finish:
 		return i.finishMigration(cmd)
+	case i.assigns() && (len(hosts) == 0 || i.exists()):
+		return i.changeSettings(cmd, hosts, assignments)
 	case len(hosts) == 0:
 		return i.encryptBackups(cmd)
 	case i.remove:
 		return i.change(cmd, hostChange{removed: hosts})
 	case extend:
-		return i.change(cmd, hostChange{added: hosts, removed: replaced, observers: i.observer, listenAll: i.settings.ListenAll})
+		return i.change(cmd, hostChange{
+			added: hosts, removed: replaced, observers: i.observer, listenAll: i.settings.ListenAll,
+			aliases: aliases,
+		})
 	}
-	return i.create(cmd, hosts)
+	return i.create(cmd, hostChange{added: hosts, days: i.days, aliases: aliases, assignments: assignments})
 }
 
 // check rejects invalid flags, and flags that would have no effect.
@@ -149,6 +167,12 @@ func (i *initCommand) check(extend bool, hosts int) error {
 	switch {
 	case i.out == "":
 		return errors.New("--out is required: the directory to write to")
+	case i.assigns() && (i.password || i.finish || extend):
+		return errors.New("--set and --unset cannot be combined with another change: run that command first")
+	case i.assigns() && (hosts == 0 || i.exists()) && (len(changed)+len(i.aliases) > 0 || i.days != defaultDays):
+		return errors.New("for an existing ensemble, --set and --unset accept only --out and HOST")
+	case len(i.aliases) > 0 && (hosts == 0 || i.remove):
+		return errors.New("--alias applies to new hosts: for existing ones, run troupe cert renew --alias")
 	case i.password && (i.finish || extend || len(changed) > 0 || i.days != defaultDays):
 		return errors.New("--update-password accepts only --out")
 	case i.finish && (extend || len(changed) > 0 || i.days != defaultDays):
@@ -160,8 +184,8 @@ func (i *initCommand) check(extend bool, hosts int) error {
 	case i.remove && (i.add || i.observer || len(i.replace) > 0):
 		return errors.New("--remove cannot be used with --add, --observer or --replace")
 	case extend && len(changed) > 0:
-		return fmt.Errorf("--%s cannot be used when hosts are added or removed: edit the zoo.cfg of each host in %s, and a new host gets the "+
-			"same settings", changed[0], i.out)
+		return fmt.Errorf("--%s cannot be used when hosts are added or removed: first change the setting with --set, and a new host gets it too",
+			changed[0])
 	case set.Changed("plaintext-port") && !s.PlaintextClients && !s.following():
 		return errors.New("--plaintext-port requires --plaintext-clients")
 	case s.NoBackups && set.Changed("backup-dir"):
@@ -172,13 +196,14 @@ func (i *initCommand) check(extend bool, hosts int) error {
 	return s.check()
 }
 
-func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
+func (i *initCommand) create(cmd *cobra.Command, c hostChange) error {
 	s := &i.settings
+	hosts := c.added
 	admin, err := filepath.Abs(filepath.Join(i.out, adminDir))
 	if err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(admin, settingsFile)); err == nil {
+	if i.exists() {
 		if s.EncryptBackups {
 			return fmt.Errorf("%s already exists: to encrypt the backups of that ensemble, pass only --encrypt-backups and --out",
 				filepath.Join(i.out, adminDir))
@@ -190,7 +215,12 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 		s.EncryptBackups = s.backupsLeaveDataDisk()
 	}
 	s.Hosts, s.BootstrapExpect, s.Dir, s.RecordsIssued = hosts, len(hosts), admin, true
-	b, err := newEnsemble(i.out, s, i.alerts, i.days, Now())
+	s.Aliases = c.aliases
+	s.adopt(c.assignments)
+	if err := s.check(); err != nil {
+		return cmdline.UsageError{Err: err}
+	}
+	b, err := newEnsemble(i.out, s, i.alerts, &c, Now())
 	if err == nil {
 		err = b.commit()
 	}
@@ -204,7 +234,7 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: some hosts are loopback addresses, which members on other machines cannot reach")
 	}
 	out := cmd.OutOrStdout()
-	i.printStart(out, hosts)
+	i.printStart(out, s.local(), hosts)
 	fmt.Fprintf(out, "\nThe ensemble starts when all hosts are running. Then use it as admin:\n\n  . %s\n  troupe status\n", i.envPath())
 	fmt.Fprintf(out, "\nThe console is at https://%s/. Keep %s private, and back it up: it has the CA keys and admin's password.\n",
 		hosts[0].withPort(s.AdminPort), filepath.Join(i.out, adminDir))
@@ -247,66 +277,14 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	if old.expected() == 1 && len(c.added) > 0 {
 		b.warn("a host with bootstrapExpect=1 would bootstrap a second, empty ensemble if it lost its disk, until it has its new zoo.cfg")
 	}
-	for _, entry := range old.LeaderPrefer {
-		if h, _ := parseHost(entry); indexOf(c.removed, h) >= 0 {
-			b.warn("%s was a preferred leader: update leader.prefer in each zoo.cfg, and run troupe roll", strings.ToLower(entry))
-		}
-	}
 	if n := s.voters(); n%2 == 0 && n != old.voters() {
 		b.warn("%d voters tolerate no more failures than %d: use three or five", n, n-1)
 	}
 	for _, text := range b.warnings {
 		cmd.PrintErrln("warning:", text)
 	}
-	i.printChange(cmd.OutOrStdout(), c, s.voters())
+	i.printChange(cmd.OutOrStdout(), s, c)
 	return nil
-}
-
-// printChange prints the steps that apply a change to the running ensemble.
-func (i *initCommand) printChange(out io.Writer, c hostChange, voters int) {
-	if len(c.added) > 0 {
-		i.printStart(out, c.added)
-	} else {
-		fmt.Fprintf(out, "Updated %s.\n", i.out)
-	}
-	if len(c.removed) > 0 {
-		fmt.Fprintf(out, "\nFirst remove the old members, and stop them if they are running:\n\n  . %s\n", i.envPath())
-	}
-	for _, h := range c.removed {
-		fmt.Fprintf(out, "  troupe leave %s\n", h.canonical())
-	}
-	if len(c.removed) > 0 {
-		i.printRevocation(out, c)
-	}
-	fmt.Fprintln(out)
-	if len(c.added) > 0 {
-		fmt.Fprintln(out, "Start one host at a time; it joins the running ensemble. Check it with troupe status.")
-	}
-	restart := "No restart is needed."
-	switch {
-	case c.resized && voters < 3:
-		restart = "Then run troupe roll --force, because bootstrapExpect has changed too. With fewer than three voters, writes stop briefly."
-	case c.resized:
-		restart = "Then run troupe roll, because bootstrapExpect has changed too."
-	}
-	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host.", restart)
-	fmt.Fprintf(out, "Give Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
-}
-
-// printRevocation prints the steps that follow the departure of the removed hosts.
-func (i *initCommand) printRevocation(out io.Writer, c hostChange) {
-	if c.revokeLater {
-		fmt.Fprintf(out, "\nTheir certificates are still valid, because the members that run in %s need them for a quorum until then. "+
-			"Afterward, revoke them:\n\n", i.out)
-		for _, h := range c.removed {
-			fmt.Fprintf(out, "  troupe cert revoke %s --dir %s\n", h, text.ShellWord(i.out))
-		}
-	}
-	fmt.Fprint(out, "\nThen copy member-ca.pem to every remaining host, from that host's directory. It revokes the old members' "+
-		"certificates,\nwhich a host accepts until it has the file. Delete their directories:\n\n")
-	for _, h := range c.removed {
-		fmt.Fprintf(out, "  rm -r -- %s\n", text.ShellWord(filepath.Join(i.out, string(h))))
-	}
 }
 
 // otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.
@@ -320,19 +298,4 @@ func otherToken(dir string, hosts []host) string {
 		}
 	}
 	return ""
-}
-
-func (i *initCommand) printStart(out io.Writer, hosts []host) {
-	fmt.Fprintf(out, "Wrote %s. Copy the files of each host to its /etc/troupe (see troupe help deployment), or run:\n\n", i.out)
-	for _, h := range hosts {
-		fmt.Fprintf(out, "  troupe serve %s\n", text.ShellWord(filepath.Join(i.out, string(h), "zoo.cfg")))
-	}
-}
-
-func (i *initCommand) envPath() string {
-	path := filepath.Join(i.out, adminDir, "env")
-	if strings.HasPrefix(path, "-") {
-		path = "./" + path
-	}
-	return text.ShellWord(path)
 }

@@ -13,9 +13,9 @@ import (
 
 const lockRetryInterval = 20 * time.Millisecond
 
-// locked returns a command that runs while no other command changes the ensemble in *dir. The lock is on the admin's directory itself,
+// Locked returns a command that runs while no other command changes the ensemble in *dir. The lock is on the admin's directory itself,
 // so there is no lock file that could be copied or left behind.
-func locked(dir *string, run func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
+func Locked(dir *string, run func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		path := filepath.Join(*dir, adminDir)
 		if info, err := os.Stat(path); err != nil || !info.IsDir() { // Lock would create a file
@@ -30,7 +30,7 @@ func locked(dir *string, run func(*cobra.Command, []string) error) func(*cobra.C
 			lock, err = disk.OSFS{}.Lock(path)
 		}
 		if err != nil { // Windows and some file systems have no such locks
-			cmd.PrintErrf("warning: cannot lock %s: run only one troupe init or troupe cert at a time\n", path)
+			cmd.PrintErrf("warning: cannot lock %s: run only one troupe init, cert or apply at a time\n", path)
 			return run(cmd, args)
 		}
 		defer func() { _ = lock.Close() }()

@@ -113,10 +113,9 @@ func (i *initCommand) finishMigration(cmd *cobra.Command) error {
 		b.replace(c.mode, []byte(c.text), string(c.host), configFile)
 	}
 	b.replace(public, stored, adminDir, settingsFile)
-	report := fmt.Sprintf("Updated %s. Once troupe takeover has succeeded, copy each zoo.cfg to its host, and run:\n\n  . %s\n  troupe roll\n",
-		i.out, i.envPath())
+	report := fmt.Sprintf("Updated %s. Continue only once troupe takeover has succeeded. %s", i.out, s.applyAdvice(i.out, true))
 	if !s.OpenRoot {
-		report += "\nThen protect the root, unless an application uses it without a chroot:\n\n" +
+		report += "\nThen protect the root, unless an application uses it without a chroot:\n\n  . " + i.envPath() + "\n" +
 			"  for node in /zookeeper/quota /zookeeper /; do troupe cli setAcl $node sasl:admin:cdrwa; done\n"
 	}
 	return commit(cmd, b, report)

@@ -32,8 +32,7 @@ func (i *initCommand) updatePassword(cmd *cobra.Command) error {
 	for _, c := range configs {
 		b.replace(secret, initial, string(c.host), usersFile)
 	}
-	return commit(cmd, b, fmt.Sprintf("Updated %s. Copy %s to each host that you have already deployed. A running ensemble keeps its "+
-		"passwords.\n", i.out, usersFile))
+	return commit(cmd, b, fmt.Sprintf("Updated %s. A running ensemble keeps its passwords. %s", i.out, s.applyAdvice(i.out, false)))
 }
 
 // currentInitialUsers returns the contents of usersFile for the password in the admin's directory. A new password gets a new user id, by

@@ -22,11 +22,11 @@ import (
 const issuedFile = "issued.pem"
 
 const revokeLong = `Revokes all recorded certificates of the named members and clients, or the certificate in a file. The command
-updates the CRL in each host's member-ca.pem or client-ca.pem. Copy that file from DIR/HOST to each host. Within seconds, the host
+updates the CRL in each host's member-ca.pem or client-ca.pem. troupe apply installs that file. Within seconds, the host
 rejects the certificates on all ports and closes their connections. It needs no restart, and the revocation never expires.
 In DIR/admin/member-ca.pem, only Troupe sees the CRL. Other programs find it in member-ca-crl.pem.
 
-To replace a certificate whose key has leaked, run troupe cert renew NAME, install the new file, and revoke NAME with --superseded.
+To replace a certificate whose key has leaked, run troupe cert renew NAME, give a client its new file, and revoke NAME with --superseded.
 
 DIR/admin/issued.pem records the certificates, so their files need not exist. One that it lacks stays valid until you revoke a copy of
 its file or replace the CAs. The command refuses to revoke the current certificates of half of the voters or more.
@@ -231,7 +231,6 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 		if err := a.publishCRLs(b, s, l.with(holders)); err != nil {
 			return err
 		}
-		fmt.Fprintf(&report, "Copy %s to every host, from that host's directory. No restart is needed.\n", k.caFile())
 	}
 	if len(selected) > 0 {
 		return fmt.Errorf("nothing was revoked, because no CA in %s has issued the certificate of %s", c.dir, displayName(selected[0]))
@@ -244,7 +243,7 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 			"pass --superseded, or first drop lost hosts with troupe init --remove", out)
 	}
 	b.checkMembers(s, holders)
-	return commit(cmd, b, l.installFirst(l.with(holders), revoked)+report.String())
+	return commit(cmd, b, l.installFirst(l.with(holders), revoked)+report.String()+s.applyAdvice(c.dir, false))
 }
 
 // revokeHosts revokes all known certificates of hosts that leave the ensemble. The settings list the remaining hosts.
@@ -281,13 +280,13 @@ func (a *authority) publishCRLs(b *batch, s *settings, holders []holder) error {
 	return a.publish(b, holders)
 }
 
-// installFirst returns advice for the holders that have a valid successor of a revoked certificate, because they may not use it yet.
+// installFirst returns advice for the clients that have a valid successor of a revoked certificate, because they may not use it yet.
 func (l *ledger) installFirst(holders []holder, revoked []*x509.Certificate) (text string) {
 	for _, h := range holders {
 		owns := func(cert *x509.Certificate) bool { return holderOf(cert).kind == h.kind && h.is(holderOf(cert).name) }
-		if slices.ContainsFunc(revoked, owns) && len(l.of(h)) > 0 && !l.isRevoked(h) {
-			text += fmt.Sprintf("First install %s, before you copy any truststore. Otherwise the %s %s is locked out.\n",
-				filepath.Join(l.dir, h.path()), h.kind, h.name)
+		if h.kind == client && slices.ContainsFunc(revoked, owns) && len(l.of(h)) > 0 && !l.isRevoked(h) {
+			text += fmt.Sprintf("First install %s, before you change the hosts. Otherwise the client %s is locked out.\n",
+				filepath.Join(l.dir, h.path()), h.name)
 		}
 	}
 	return text

@@ -18,8 +18,8 @@ import (
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
 )
 
-const rotateLong = `Replaces the CAs in three steps, without a restart. After each step, copy the changed files to all hosts and
-clients, and check troupe status before you continue. You can stop after any step, and repeat each step.
+const rotateLong = `Replaces the CAs in three steps, without a restart. After each step, run troupe apply, copy the changed
+files to all clients, and check troupe status before you continue. You can stop after any step, and repeat each step.
 
   trust    Creates the new CAs, and adds them to member-ca.pem and client-ca.pem.
   issue    Renews all certificates that are not revoked. From now on, the new CAs issue all certificates.
@@ -27,13 +27,12 @@ clients, and check troupe status before you continue. You can stop after any ste
 
 Between the steps, you can add hosts and issue, renew or revoke certificates. troupe cert list shows the next step.`
 
-const copyTrust = "Copy member-ca.pem and client-ca.pem to every host, from that host's directory.\n" +
-	"Copy admin/member-ca.pem to every client and to Prometheus. For a Java truststore, use admin/member-ca.p12, which has all CAs."
+const copyTrust = "Copy admin/member-ca.pem to every client and to Prometheus. For Java, use admin/member-ca.p12, which has all CAs."
 
 var rotationSteps = map[string]string{
-	"trust": copyTrust + "\nWhen all of them have the files, run: troupe cert rotate-ca issue",
-	"issue": "Copy the files of every host, of every client and of Prometheus. troupe cert list shows the certificates.\n" +
-		"When all of them have the files, run: troupe cert rotate-ca finish",
+	"trust": copyTrust + "\nWhen all machines have the files, run: troupe cert rotate-ca issue",
+	"issue": "Copy the files of every client and of Prometheus. troupe cert list shows the certificates.\n" +
+		"When all machines have the files, run: troupe cert rotate-ca finish",
 	"finish": copyTrust,
 }
 
@@ -161,7 +160,7 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 	if step == "trust" && switched {
 		advice = "The step issue is done too. " + rotationSteps["issue"]
 	}
-	return commit(cmd, b, fmt.Sprintf("The step %s is done in %s. No restart is needed.\n%s\n", step, c.dir, advice))
+	return commit(cmd, b, fmt.Sprintf("The step %s is done in %s. %s\n%s\n", step, c.dir, s.applyAdvice(c.dir, false), advice))
 }
 
 func (a *authority) trustNext(b *batch) error {

@@ -58,6 +58,8 @@ type settings struct {
 	EncryptBackups bool `json:"encrypt_backups,omitempty"`
 	ListenAll      bool `json:"listen_all,omitempty"`
 
+	Aliases []host `json:"aliases,omitempty"`
+
 	LeaderPrefer   []string `json:"leader_prefer,omitempty"`
 	FollowerCommit bool     `json:"follower_commit"` // true if the stored settings lack it
 
@@ -161,7 +163,7 @@ func loadSettings(dir string) (*settings, error) {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	err = s.check()
-	for _, h := range s.Hosts {
+	for _, h := range slices.Concat(s.Hosts, s.Aliases) {
 		err = errors.Join(err, h.check())
 	}
 	if err != nil {
