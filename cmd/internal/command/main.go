@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	bench "github.com/troupekeeper/troupe/bench/cli"
+	"github.com/troupekeeper/troupe/cmd/internal/command/apply"
 	"github.com/troupekeeper/troupe/cmd/internal/command/backup"
 	"github.com/troupekeeper/troupe/cmd/internal/command/cli"
 	"github.com/troupekeeper/troupe/cmd/internal/command/codec"
@@ -90,6 +91,7 @@ func (p Program) commands() []group {
 		}},
 		{"Operate", []*cobra.Command{
 			provision.NewInit(p.Alerts),
+			apply.New(),
 			provision.NewCert(),
 			user.New(),
 			status.New(),

@@ -69,6 +69,7 @@ var otherCommands = []string{
 	"backup inspect", "bench", "cert", "compare", "completion", "context", "ensemble", "help", "import", "init", "lock", "log", "new-stage",
 	"register", "serve", "snapshot", "version",
 	"prepare-rollback", // it sends only the requests of status and leave
+	"apply",            // it logs in as admin, and sends only the requests of status, roll and leave
 }
 
 // TestEveryCommandIsClassified makes sure that TestSecurityRecipe covers new commands.

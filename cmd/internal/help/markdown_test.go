@@ -1,6 +1,7 @@
 package help
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -52,18 +53,19 @@ type sharedGroup struct {
 	flags []flagText
 }
 
-// sharedFlags returns the flags to describe only once. If a name has several definitions, only the most frequent one is shared.
+// sharedFlags returns the flags to describe only once. If a name has several definitions under one heading, only the most frequent
+// one is shared.
 func (r Reference) sharedFlags() (groups []sharedGroup) {
 	uses, titles, commonest := map[flagText]int{}, map[flagText]string{}, map[string]flagText{}
 	var order []flagText
 	for _, c := range descendants(r.Root) {
 		for _, s := range r.sections(c) {
 			for _, f := range s.texts() {
-				title := s.title
+				title := cmp.Or(s.title, "Other")
 				if f.name == "yes" || f.name == "confirm" {
 					title = "Confirmation"
 				}
-				if title == "" {
+				if f.name == "help" {
 					continue
 				}
 				uses[f]++
@@ -71,13 +73,13 @@ func (r Reference) sharedFlags() (groups []sharedGroup) {
 					order = append(order, f)
 					titles[f] = title
 				}
-				if uses[f] > uses[commonest[f.name]] {
-					commonest[f.name] = f
+				if uses[f] > uses[commonest[title+f.name]] {
+					commonest[title+f.name] = f
 				}
 			}
 		}
 	}
-	for _, f := range slices.DeleteFunc(order, func(f flagText) bool { return commonest[f.name] != f }) {
+	for _, f := range slices.DeleteFunc(order, func(f flagText) bool { return commonest[titles[f]+f.name] != f }) {
 		i := slices.IndexFunc(groups, func(g sharedGroup) bool { return g.title == titles[f] })
 		if i < 0 {
 			i, groups = len(groups), append(groups, sharedGroup{title: titles[f]})
@@ -98,7 +100,7 @@ func (r Reference) writeFlagsOf(b *strings.Builder, c *cobra.Command, shared []s
 		var names []string
 		for _, f := range g.flags {
 			if i := slices.Index(own, f); i >= 0 {
-				own, names = slices.Delete(own, i, i+1), append(names, "`--"+f.name+"`")
+				own, names = slices.Delete(own, i, i+1), append(names, mention(f, shared))
 			}
 		}
 		if len(names) == len(g.flags) {
@@ -110,6 +112,16 @@ func (r Reference) writeFlagsOf(b *strings.Builder, c *cobra.Command, shared []s
 	if len(mentions) > 0 {
 		fmt.Fprintf(b, "\n[Shared](#shared-flags): %s.\n", strings.Join(mentions, ", "))
 	}
+}
+
+// mention returns the name of a shared flag, with its value if another shared flag has the same name.
+func mention(f flagText, shared []sharedGroup) string {
+	for _, g := range shared {
+		if slices.ContainsFunc(g.flags, func(other flagText) bool { return other != f && other.name == f.name }) {
+			return "`" + f.spelling + "`"
+		}
+	}
+	return "`--" + f.name + "`"
 }
 
 func writeFlags(b *strings.Builder, flags []flagText) {

@@ -4,8 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/troupekeeper/troupe/server/tool/cmdline"
 	"net/http"
+
+	"github.com/troupekeeper/troupe/server/tool/cmdline"
 
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )

@@ -15,21 +15,23 @@ type Ensemble struct {
 	Command *cobra.Command
 	Sticky  bool // keep using a member that has responded with an error
 
-	http *adminport.Options
+	// Options select the ensemble. If nil, the first call takes them from Flags.
+	Options *adminport.Options
+
 	port *adminport.Port // the member that responded last; nil if none
 }
 
 // Call runs a request against a member's admin port.
 func (e *Ensemble) Call(ctx context.Context, request func(p *adminport.Port) error) error {
-	if e.http == nil { // prompt for a password only once
+	if e.Options == nil { // prompt for a password only once
 		o, err := e.Flags.HTTP(e.Command)
 		if err != nil {
 			return err
 		}
-		e.http = &o
+		e.Options = &o
 	}
 	if e.port == nil {
-		p, err := adminport.Find(ctx, *e.http)
+		p, err := adminport.Find(ctx, *e.Options)
 		if err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func (f *fallback) send(ctx context.Context, clientPort *Port, q request) (*http
 		}
 		searching, cancel := context.WithTimeout(anonymous, timeout)
 		defer cancel()
-		f.admin, _ = findDefault(searching, clientPort.http, f.servers, false) // without an admin port, the client port's response applies
+		f.admin, _ = Options{HTTP: clientPort.http}.findDefault(searching, f.servers) // without an admin port, the client port's response applies
 	})
 	if f.admin == nil {
 		return resp, err

@@ -1,6 +1,7 @@
 package adminport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 // DefaultPort is the default admin port.
 const DefaultPort = "8080"
 
-// findTimeout is how long Find waits for the members to respond.
+// findTimeout is the default of Options.Timeout.
 const findTimeout = 3 * time.Second
 
 // Options identifies an ensemble and the HTTP client to reach it with.
@@ -33,6 +34,8 @@ type Options struct {
 	// AnyEnsemble means that Servers is a default and not the user's choice. If those servers do not respond, Find accepts the default admin
 	// port regardless of its ensemble.
 	AnyEnsemble bool
+	// Timeout is how long Find waits for each kind of port. If it is 0, Find waits three seconds.
+	Timeout time.Duration
 }
 
 // Check validates the addresses without contacting any server.
@@ -101,12 +104,12 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, tried := findDefault(ctx, o.HTTP, servers, o.AnyEnsemble)
+	p, tried := o.findDefault(ctx, servers)
 	if p != nil {
 		return p, nil
 	}
 	if errors.Is(none, context.DeadlineExceeded) { // an HTTP server takes the handshake for the start of a request
-		if p, _ := first(ctx, servers, probeHTTP); p != nil {
+		if p, _ := o.first(ctx, servers, probeHTTP); p != nil {
 			return nil, &NotFoundError{fmt.Errorf("%s: %w, or pass the address with --admin", p, client.ErrHTTP)}
 		}
 	}
@@ -120,7 +123,7 @@ func FindClientPort(ctx context.Context, o Options) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, tried := first(ctx, servers, func(ctx context.Context, server string) (*Port, error) { return probeClientPort(ctx, o.HTTP, server) })
+	p, tried := o.first(ctx, servers, func(ctx context.Context, server string) (*Port, error) { return probeClientPort(ctx, o.HTTP, server) })
 	if p != nil {
 		p.fallback = &fallback{servers: servers}
 		return p, nil
@@ -133,13 +136,15 @@ func FindClientPort(ctx context.Context, o Options) (*Port, error) {
 }
 
 // findDefault returns the default admin port on one of the servers' hosts, or nil and the reason for each server.
-func findDefault(ctx context.Context, c *http.Client, servers []string, anyEnsemble bool) (*Port, []error) {
-	return first(ctx, servers, func(ctx context.Context, server string) (*Port, error) { return probe(ctx, c, server, anyEnsemble) })
+func (o Options) findDefault(ctx context.Context, servers []string) (*Port, []error) {
+	return o.first(ctx, servers, func(ctx context.Context, server string) (*Port, error) {
+		return probe(ctx, o.HTTP, server, o.AnyEnsemble)
+	})
 }
 
 // first tries all servers concurrently and returns the first port that is found, or nil and the error for each server.
-func first(ctx context.Context, servers []string, try func(context.Context, string) (*Port, error)) (*Port, []error) {
-	ctx, cancel := dns.WithTimeout(ctx, findTimeout)
+func (o Options) first(ctx context.Context, servers []string, try func(context.Context, string) (*Port, error)) (*Port, []error) {
+	ctx, cancel := dns.WithTimeout(ctx, cmp.Or(o.Timeout, findTimeout))
 	defer cancel()
 	errs := make([]error, len(servers))
 	found := make(chan *Port, len(servers))

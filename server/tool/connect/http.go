@@ -34,6 +34,8 @@ type HTTPOptions struct {
 	// NamedAdmin means that the user has named an admin port. Only then is the password of --sasl-user sent to admin ports, as HTTP Basic
 	// credentials, because DIGEST-MD5 otherwise never reveals the password to a server.
 	NamedAdmin bool
+	// Dial opens all connections, without a proxy. If it is nil, they use TCP.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
 // NewHTTP creates a client for operator requests that does not use SASL. See HTTPOptions.Client.
@@ -49,8 +51,14 @@ func NewHTTP(settings func(host string) *tls.Config, credentials func() []client
 func (o HTTPOptions) Client() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DisableCompression = true // a proxy that compresses drops the length of a backup, and delays streams
+	dial := new(net.Dialer).DialContext
+	if o.Dial != nil {
+		dial = func(ctx context.Context, _, address string) (net.Conn, error) { return o.Dial(ctx, address) }
+		transport.DialContext = dial
+		transport.Proxy = nil
+	}
 	transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		conn, err := dial(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
@@ -66,7 +74,7 @@ func (o HTTPOptions) Client() *http.Client {
 	}
 	clientPorts := &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-			conn, err := client.DialOperator(ctx, address, client.Options{TLS: o.TLS, SASL: o.SASL})
+			conn, err := client.DialOperator(ctx, address, client.Options{TLS: o.TLS, SASL: o.SASL, Dial: o.Dial})
 			if err != nil {
 				return nil, err
 			}

@@ -114,13 +114,19 @@ func runAbove(cmd *cobra.Command, f *operate.Flags, last int) error {
 	return nil
 }
 
-func remove(ctx context.Context, cmd *cobra.Command, f *operate.Flags, port *adminport.Port, member string) error {
+// Remove removes the member with an id or address, and returns when the change is committed.
+func Remove(ctx context.Context, port *adminport.Port, member string) (join.Left, error) {
 	left, err := port.Call(ctx, join.RemoveMember, join.RemoveRequest{Member: &member})
+	if err == nil && (slices.Contains(left.Voters, left.Removed) || slices.Contains(left.Observers, left.Removed)) {
+		err = fmt.Errorf("server %d is still a member because the leader changed during the request: run the command again", left.Removed)
+	}
+	return left, err
+}
+
+func remove(ctx context.Context, cmd *cobra.Command, f *operate.Flags, port *adminport.Port, member string) error {
+	left, err := Remove(ctx, port, member)
 	if err != nil {
 		return err
-	}
-	if slices.Contains(left.Voters, left.Removed) || slices.Contains(left.Observers, left.Removed) {
-		return fmt.Errorf("server %d is still a member because the leader changed during the request: run the command again", left.Removed)
 	}
 	return f.Print(cmd, left, func(w io.Writer) {
 		fmt.Fprintf(w, "server %d is no longer a member\nvoters     %s\n", left.Removed, text.IDs(left.Voters))

@@ -27,9 +27,9 @@ another member is missing, the rolling restart stops. The exit code is 0 only if
 It also stops if a stage of a restarted member is down. A member with stages that run only on a leader, such as schema, admission or a
 consumer, takes over the leadership after each restart, to try them. A member refuses a binary that lacks a codec which the ensemble uses.
 
-Each member shuts down gracefully and re-executes the binary at its original path, with the same arguments. To restart members in
-another way, specify a command with --hook. It runs in a shell with the environment variables MEMBER_ID, MEMBER_HOST and
-MEMBER_CLIENT (the client address, as host:port).
+Each member shuts down gracefully and re-executes the binary at its original path, with the same arguments. Under the shipped unit,
+systemd restarts it instead. To restart members in another way, specify a command with --hook. It runs in a shell with the environment
+variables MEMBER_ID, MEMBER_HOST and MEMBER_CLIENT (the client address).
 
 The address of any one member is enough. Ctrl-C stops the rolling restart once the current member is back.`
 
@@ -60,7 +60,7 @@ func New() *cobra.Command {
 		ctx, stop := operate.Context(cmd)
 		defer stop()
 		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
-		e := &ensemble{operate.Ensemble{Flags: flags, Command: cmd}}
+		e := &ensemble{&operate.Ensemble{Flags: flags, Command: cmd}}
 		r := &roller{
 			ensemble: e, hook: hook, force: force, wait: wait, interval: pollInterval,
 			now: time.Now, out: cmd.OutOrStdout(), waits: cmd.ErrOrStderr(), ignoreStages: ignoreStages,
@@ -83,7 +83,7 @@ func New() *cobra.Command {
 			err = r.restoreLeader(context.WithoutCancel(ctx), plan.Leader)
 		}
 		if err == nil {
-			rebalance.Suggest(ctx, &e.Ensemble)
+			rebalance.Suggest(ctx, e.Ensemble)
 		}
 		if flags.JSON {
 			err = errors.Join(flags.Print(cmd, outcome{done}, nil), err)

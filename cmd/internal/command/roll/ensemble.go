@@ -15,7 +15,7 @@ import (
 
 // ensemble sends requests through any member that responds. That member is eventually restarted too, so consecutive requests may go to
 // different members.
-type ensemble struct{ operate.Ensemble }
+type ensemble struct{ *operate.Ensemble }
 
 func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 	plan, err := e.Send(ctx, probes.GetPlan, adminport.None{})

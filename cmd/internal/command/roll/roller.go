@@ -47,6 +47,9 @@ type roller struct {
 	out      io.Writer
 	waits    io.Writer // receives the reasons for long waits
 
+	only  messages.ServerID // if not 0, no other member is restarted
+	start func() error      // if not nil, it restarts that member
+
 	ignoreStages bool          // continue although a stage is down
 	hookInterval time.Duration // time between polls while the hook runs; 0 means reportInterval
 }
@@ -133,7 +136,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 			return err
 		}
 		absences = 0
-		if m, err = firstLeft(plan, all); m == nil {
+		if m, err = r.firstLeft(plan, all); m == nil {
 			return err
 		}
 		leads = plan.Leader == m.ID && len(plan.Members) > 1
@@ -167,7 +170,7 @@ func (r *roller) absent(plan *probes.Plan, all progress) error {
 		switch {
 		case all[m.ID] && unreachable(m):
 			return fmt.Errorf("server %d was restarted, but is now unreachable: %s", m.ID, m.NotReady)
-		case !all[m.ID] && m.StartedMs == 0 && r.hook == "":
+		case !all[m.ID] && m.StartedMs == 0 && r.hook == "" && r.start == nil:
 			return fmt.Errorf("cannot send a restart request to server %d (%s): start it manually, or specify a command with --hook",
 				m.ID, m.NotReady)
 		}
@@ -177,12 +180,12 @@ func (r *roller) absent(plan *probes.Plan, all progress) error {
 
 // firstLeft returns the first member of the plan that has not been restarted. It returns an error if a member that was already
 // restarted is not in sync.
-func firstLeft(plan *probes.Plan, all progress) (first *probes.Planned, err error) {
+func (r *roller) firstLeft(plan *probes.Plan, all progress) (first *probes.Planned, err error) {
 	for i, m := range plan.Members {
 		switch {
 		case all[m.ID] && !inSync(plan, m):
 			return nil, fmt.Errorf("server %d was restarted, but is no longer in sync: %s", m.ID, cmp.Or(m.NotReady, plan.Error, "it is lagging"))
-		case !all[m.ID]:
+		case !all[m.ID] && (r.only == 0 || r.only == m.ID):
 			all[m.ID], first = false, cmp.Or(first, &plan.Members[i])
 		}
 	}
@@ -223,6 +226,9 @@ func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, e
 
 // startRestart requests that a member restart itself, or runs the hook.
 func (r *roller) startRestart(ctx context.Context, m probes.Planned) error {
+	if r.start != nil {
+		return r.runHook(ctx, r.start)
+	}
 	if r.hook == "" {
 		return r.requestRestart(ctx, m)
 	}
@@ -233,7 +239,7 @@ func (r *roller) startRestart(ctx context.Context, m probes.Planned) error {
 	cmd := exec.Command("/bin/sh", "-c", r.hook)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("MEMBER_ID=%d", m.ID), "MEMBER_HOST="+host, "MEMBER_CLIENT="+m.Client)
 	cmd.Stdout, cmd.Stderr = screen.Raw(r.out), screen.Raw(r.out)
-	if err := r.runHook(ctx, cmd); err != nil {
+	if err := r.runHook(ctx, cmd.Run); err != nil {
 		return fmt.Errorf("--hook failed for server %d: %w", m.ID, err)
 	}
 	return nil
@@ -252,9 +258,9 @@ func (r *roller) requestRestart(ctx context.Context, m probes.Planned) error {
 }
 
 // runHook keeps requesting the plan while the hook runs, because leader.prefer is suspended only for a minute after each such request.
-func (r *roller) runHook(ctx context.Context, cmd *exec.Cmd) error {
+func (r *roller) runHook(ctx context.Context, run func() error) error {
 	done := make(chan error, 1)
-	go func() { done <- cmd.Run() }()
+	go func() { done <- run() }()
 	for {
 		select {
 		case err := <-done:
