@@ -157,6 +157,20 @@ build_distant_troupe() {
 	SCRIPT
 }
 
+# build_custom builds a binary with a stage, CI_TEMP/first.
+build_custom() { once "$CI_TEMP/first" go build -ldflags='-s -w' -o "$CI_TEMP/first" ./cmd/examples/first; }
+
+# on_hosts runs a script that uses .ci/lib/hosts.sh.
+on_hosts() { unshare --mount --net --pid --cgroup --fork --kill-child --mount-proc bash "$@"; } # script argument...
+
+# can_create_hosts reports whether on_hosts works here.
+can_create_hosts() {
+	[ "$(id -u)" = 0 ] && need_apt adduser iproute2 nftables openssh-client openssh-server passwd sudo systemd util-linux &&
+		on_hosts .ci/lib/hosts.sh probe
+}
+
+need_hosts() { can_create_hosts || skip "hosts need root, namespaces, cgroups, overlayfs, OpenSSH, sudo and systemd"; }
+
 # build_commit builds the binary of a commit as CI_TEMP/troupe-COMMIT, from the files in CI_TEMP/source-COMMIT. All steps share them.
 build_commit() { once "$CI_TEMP/troupe-$1" extract_and_build "$1"; }
 

@@ -31,8 +31,6 @@
 // writes and the clock advances by more than three years. After each step, and within the steps, troupe status must have exactly the
 // expected verdict and findings. The test ignores -binary, because it needs the build of servertest.NewCalendar. Its full disks need root.
 //
-// TestStandbySite (standby_test.go) reads the commands of the manual's section "Standby site", and runs them twice in a row.
-//
 // TestRemedies (remedies_test.go) provokes each finding whose advice is a command that changes data, and runs that command.
 //
 // The tests in bucket_test.go keep backups in a real S3 server, SeaweedFS, which the flag -weed names. The CI step bucket runs them.

@@ -49,9 +49,8 @@ func newOwner(t *testing.T) *owner {
 	return o
 }
 
-// tryShell runs commands of the manual on the workstation. In them, zkN stands for the host of machine N. The files become the
-// descriptors from 3.
-func (o *owner) tryShell(script string, files ...*os.File) (stdout string, err error) {
+// tryShell runs commands of the manual on the workstation. In them, zkN stands for the host of machine N.
+func (o *owner) tryShell(script string) (stdout string, err error) {
 	for _, m := range o.e.Members {
 		script = strings.ReplaceAll(script, fmt.Sprint("zk", m.ID), m.IP())
 	}
@@ -61,7 +60,6 @@ func (o *owner) tryShell(script string, files ...*os.File) (stdout string, err e
 	cmd := exec.CommandContext(ctx, "sh", "-ec", script)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = o.workstation, &out, &stderr, time.Second
 	cmd.Env = append(o.e.Env(), "HOME="+o.workstation, "PATH="+filepath.Dir(o.target.binary)+":"+os.Getenv("PATH"))
-	cmd.ExtraFiles = files
 	if err = o.e.StartCommand(cmd); err == nil {
 		err = cmd.Wait()
 	}
