@@ -103,6 +103,12 @@
         - code: second_leader
           text: it was removed by a recovery but still serves clients
           next: troupe help findings
+    - meaning: "*Note.* The command cannot connect to an address in `--server`."
+      fix: Open the client port in the firewall, or correct the list.
+      kinds:
+        - code: address_unreachable
+          public: true
+          next: troupe help networks
 
 - title: Members
   rows:

@@ -65,6 +65,8 @@ const (
 	notRestored     = "backup_not_restored"
 	keyMissing      = "backup_key_missing"
 	notEncrypted    = "backup_not_encrypted"
+
+	addressUnreachable = "address_unreachable"
 )
 
 const (

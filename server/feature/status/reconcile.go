@@ -17,6 +17,8 @@ type View struct {
 	Server string  // its client address, as the operator wrote it
 	Report *Report // nil if its admin port does not respond
 	Mode   State   // from the four-letter word srvr; empty if it was not queried or is not serving
+	// Unreachable is true if the command could not connect to the client address. Its report may still have come from the admin port.
+	Unreachable bool
 }
 
 // Reconcile adds findings to r if the named servers do not form one ensemble, and updates the verdict. Each view must be of a different
@@ -43,6 +45,18 @@ func (r *Report) Reconcile(views []View) {
 	}
 	if revised := a.reviseQuorum(views, served); revised || len(r.Findings) > before {
 		a.conclude()
+	}
+	a.unreachable(views) // notes come last and do not change the verdict
+}
+
+// unreachable adds a note for each named address that accepts no connection, unless it belongs to a member that is reported as absent.
+func (a *assessment) unreachable(views []View) {
+	for _, v := range views {
+		absent := slices.ContainsFunc(a.Members, func(m Member) bool { return !m.Answered && m.ClientAddress == v.Server })
+		if v.Unreachable && !absent {
+			a.find(addressUnreachable, Note, 0, "this command cannot connect to %s, so clients may not either: check that address and "+
+				"the firewall", v.Server)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/cmdline"
@@ -131,9 +132,7 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		add("build", "%s", f.Build)
 	}
 	add("up", "%s, %s for %s", seconds(f.UptimeSeconds), f.State, seconds(f.StateSeconds))
-	add("zxid", "%s", f.Zxid)
-	add("data", "%s, %s; %s, %s", text.Plural(f.Znodes, "znode"), text.FormatSize(f.DataBytes),
-		text.Plural(f.Ephemerals, "ephemeral"), text.Plural(f.Sessions, "session"))
+	rows = append(rows, dataRows(f)...)
 	watches := "? watches"
 	if f.Watches != nil {
 		watches = text.Plural(*f.Watches, "watch")
@@ -146,7 +145,9 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		add("disk, "+d.Holds, "%s: %s used, %s free; %s", d.Path, text.FormatSize(d.UsedBytes), text.FormatSize(d.FreeBytes), growth(d))
 	}
 	add("memory", "%s", text.FormatSize(f.MemoryBytes))
-	add("files", "%d open, limit %d", f.FilesOpen, f.FilesAllowed)
+	if f.FilesOpen >= 0 {
+		add("files", "%d open, limit %d", f.FilesOpen, f.FilesAllowed)
+	}
 	if s := f.Security; s != nil {
 		add("open to network", "%s", orDash(strings.Join(s.Open, ", ")))
 	}
@@ -154,6 +155,20 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		add("certificate", "%s for %s expires %s", cert.File, cert.UsedFor, cert.Ends.Format(time.DateOnly))
 	}
 	return append(rows, stageRows(f)...)
+}
+
+// dataRows describes a member's tree. A member that serves none reports zeros, which say nothing about the data on its disk.
+func dataRows(f *status.Facts) [][2]string {
+	const unknown = "unknown while it does not serve"
+	zxid := f.Zxid
+	data := unknown
+	if f.Znodes > 0 {
+		data = fmt.Sprintf("%s, %s; %s, %s", text.Plural(f.Znodes, "znode"), text.FormatSize(f.DataBytes),
+			text.Plural(f.Ephemerals, "ephemeral"), text.Plural(f.Sessions, "session"))
+	} else if zxid == messages.Zxid(0).String() { // it has not served since its start
+		zxid = unknown
+	}
+	return [][2]string{{"zxid", zxid}, {"data", data}}
 }
 
 // conditionRows returns a member's own membership list, and the details that explain why it does not serve.

@@ -27,3 +27,14 @@ func TestRoundTripsAreShown(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestMemberThatDoesNotServeShowsNoZeros(t *testing.T) {
+	m := status.Member{ID: 2, State: status.Observer, LagZxids: new(int64), LagSeconds: new(int64), Facts: &status.Facts{Zxid: "0x0"}}
+	rows := map[string]string{}
+	for _, row := range details(&status.Report{}, &m) {
+		rows[row[0]] = row[1]
+	}
+	if !strings.HasPrefix(rows["data"], "unknown") || !strings.HasPrefix(rows["zxid"], "unknown") || rows["behind"] != "-" {
+		t.Error(rows)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http/httptrace"
 	"slices"
 	"strings"
 	"sync"
@@ -25,8 +26,12 @@ func (c *command) fetch(ctx context.Context) (*status.Report, error) {
 	var views []status.View
 	var both sync.WaitGroup
 	both.Go(func() { views = c.views(ctx) })
-	r, err := report(ctx, c.port)
+	traced, connected := traceConnections(ctx)
+	r, err := report(traced, c.port)
 	both.Wait()
+	if servers, _, _ := client.ParseServers(c.port.Servers); len(servers) == 1 && c.port.Admin == "" && !c.port.AnyEnsemble {
+		views = []status.View{{Server: servers[0], Unreachable: !connected(servers[0])}} // the report may have come from the admin port
+	}
 	for _, v := range views {
 		if c.port.Admin == "" && v.Report != nil && (err != nil || v.Report.BetterInformed(r)) {
 			r, err = v.Report, nil
@@ -48,12 +53,15 @@ func (c *command) views(ctx context.Context) []status.View {
 	ctx, cancel := dns.WithTimeout(ctx, viewTimeout)
 	defer cancel()
 	views, addresses := make([]status.View, len(servers)), make([][]string, len(servers))
+	connected := make([]func(string) bool, len(servers))
 	var all sync.WaitGroup
 	for i, server := range servers {
 		views[i].Server = server
-		all.Go(func() { views[i].Report = c.reportOf(ctx, server) })
+		var traced context.Context
+		traced, connected[i] = traceConnections(ctx)
+		all.Go(func() { views[i].Report = c.reportOf(traced, server) })
 		if !c.UsesTLS() || c.Admin != "" { // a TLS port would log the plaintext probe as a failed handshake
-			all.Go(func() { views[i].Mode = status.State(probeClientPort(ctx, server).mode) })
+			all.Go(func() { views[i].Mode = status.State(probeClientPort(traced, server).mode) })
 		}
 		all.Go(func() { addresses[i] = resolve(ctx, server) })
 	}
@@ -61,6 +69,7 @@ func (c *command) views(ctx context.Context) []status.View {
 	var distinct []status.View
 	var seen []string
 	for i, v := range views { // one server listed under two names must not count as two leaders
+		v.Unreachable = !connected[i](v.Server)
 		if v.Mode == "" && v.Report != nil {
 			v.Mode = ownMode(v.Report)
 		}
@@ -70,6 +79,28 @@ func (c *command) views(ctx context.Context) []status.View {
 		seen = append(seen, addresses[i]...)
 	}
 	return distinct
+}
+
+// traceConnections returns a context for the requests to one host, and a function that reports whether any has connected to the port of
+// an address. A separate probe would not do, because a TLS port logs it as a failed handshake.
+func traceConnections(ctx context.Context) (traced context.Context, connected func(address string) bool) {
+	var ports sync.Map
+	portOf := func(address string) string {
+		_, port, _ := net.SplitHostPort(address)
+		return port
+	}
+	traced = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GotConn: func(info httptrace.GotConnInfo) { ports.Store(portOf(info.Conn.RemoteAddr().String()), nil) }, // it may be reused
+		ConnectDone: func(_, address string, err error) {
+			if err == nil {
+				ports.Store(portOf(address), nil)
+			}
+		},
+	})
+	return traced, func(address string) bool {
+		_, ok := ports.Load(portOf(address))
+		return ok
+	}
 }
 
 // ownMode returns the state of the server that produced a report, or "" if that server is not serving.

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages/errcode"
 	"github.com/troupekeeper/troupe/server/feature/status"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestNamedServersMustBeOneEnsemble(t *testing.T) {
@@ -54,6 +55,25 @@ func TestServerThatWaitsForBootstrap(t *testing.T) {
 		r := cmdtest.Run(t, New(), append([]string{"--admin", waits.URL}, more...)...)
 		if r.Code != 2 || !strings.Contains(r.Stdout, text) || !strings.Contains(r.Stdout, "down") {
 			t.Errorf("with %v: %v", more, r)
+		}
+	}
+}
+
+func TestUnreachableAddressIsNamed(t *testing.T) {
+	t.Parallel()
+	e := startHealthy(t, 3)
+	closed := servertest.New(t, servertest.Options{}).Members[0].Address()
+	for _, more := range [][]string{nil, {"--admin", e.Members[0].AdminAddress()}} {
+		out := awaitStatus(t, 0, append(more, "--server", e.ConnectString()+","+closed)...)
+		if !strings.Contains(out, "note: this command cannot connect to "+closed) || strings.Count(out, "cannot connect") != 1 {
+			t.Errorf("with %v: %s", more, out)
+		}
+	}
+	leader := e.Leader().Address()
+	e.Follower().Stop()
+	for _, servers := range []string{leader, e.ConnectString()} {
+		if out := awaitStatus(t, 1, "--server", servers); strings.Contains(out, "this command cannot connect") {
+			t.Errorf("a stopped member is reported twice: %s", out)
 		}
 	}
 }

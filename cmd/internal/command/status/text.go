@@ -106,7 +106,7 @@ func behind(r *status.Report, m status.Member) string {
 		return "-"
 	case m.State == status.Away:
 		return text.Plural(*m.LagZxids, "write")
-	case *m.LagSeconds == 0 && m.State == status.Looking: // the leader may never have learned its position
+	case *m.LagSeconds == 0 && (m.State == status.Looking || (m.Facts != nil && !m.Facts.Serving)): // its position may be unknown
 		return "-"
 	case *m.LagSeconds == 0:
 		return "in sync"
