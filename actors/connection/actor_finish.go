@@ -41,6 +41,9 @@ func (a *connActor) reportEnd() {
 	if c.session == 0 {
 		e.Kind, e.Session = engine.ClientRefused, c.asked.session
 	}
+	if e.Reason == messages.EndLoginFailed {
+		e.Claimed = c.logins.claimed
+	}
 	if !c.authFailed && (c.logins.missing || (hungUp && c.cause.why == messages.EndLoginFailed)) {
 		e.Text += "; " + c.loginAdvice()
 	}

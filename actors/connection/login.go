@@ -18,6 +18,8 @@ type logins struct {
 	wrongPassword bool // an auth packet has named a stored user with another password
 	inProgress    bool // a SASL exchange has started and not finished
 	missing       bool // a request was refused for lack of a login
+	// claimed is the known user whose password was wrong, in an auth packet or with SASL.
+	claimed string
 	// unwatched has a function for each login whose user the actor does not watch yet; see removable.
 	unwatched []func(onRemoval func()) (stop func() bool)
 	untrack   []func() // the results of users.Directory.TrackLogin
@@ -51,7 +53,10 @@ func (c *Conn) logInByDigest(ids []messages.Identity, credentials string) ([]mes
 	lifetime := directory.Lifetime(name) // precedes the check, so that a concurrent removal is not missed
 	storedOnly := auth.SASL{Users: directory}
 	if proven, known := storedOnly.Login(name, password); len(proven) == 0 {
-		c.logins.wrongPassword = known
+		if known {
+			c.logins.wrongPassword = true
+			c.logins.claimed = name
+		}
 		return ids, nil
 	}
 	withUser, err := c.auth.Proved(c.peer, ids, name)

@@ -121,6 +121,9 @@ func (c *Conn) stepTaken(s *saslStep) messages.Outbox {
 }
 
 func (c *Conn) saslFailed(xid int32, err error) messages.Outbox {
+	if wrong, ok := errors.AsType[*sasl.PasswordError](err); ok {
+		c.logins.claimed = wrong.User
+	}
 	code := messages.ErrAuthFailed
 	switch {
 	case slices.Contains(c.opts.RequireScheme, auth.SchemeSASL):

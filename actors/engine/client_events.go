@@ -30,6 +30,7 @@ type ClientEvent struct {
 	TimeoutMs int32           // of the session, or 0 if the caller does not know it
 	ForMs     int64           // how long the server has been paused, leaderless or stalled
 	Address   string          // of a client that has no entry in the ConnTable
+	Claimed   string          // the known user whose password the client has failed to prove
 	Held      bool            // the server was not reading the connection, because of flow control or a limit
 }
 

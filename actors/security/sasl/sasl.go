@@ -5,6 +5,18 @@ import "errors"
 // ErrRefused means that the peer failed to prove its identity. Errors from an exchange wrap it unless the cause is local.
 var ErrRefused = errors.New("SASL authentication refused")
 
+// PasswordError is the refusal of a known user's password. Its text omits the user, and equals that for an unknown user.
+type PasswordError struct {
+	User string
+	Err  error
+}
+
+// Error implements error.
+func (e *PasswordError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the refusal.
+func (e *PasswordError) Unwrap() error { return e.Err }
+
 // Mechanism starts exchanges for either the client or the server side.
 type Mechanism interface {
 	// Name returns the registered name of the mechanism, such as DIGEST-MD5 or GSSAPI.

@@ -3,6 +3,8 @@ package command
 import (
 	"errors"
 	"fmt"
+	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -110,6 +112,58 @@ func TestWhoListsDenials(t *testing.T) {
 	m.AwaitLog(`"op":"setData","permission":"WRITE on the node","path":"/shared"`)
 	a.succeeds("user remove billing --yes", "billing")
 	a.awaitOutput("cli who -denied billing", "(user_removed)")
+}
+
+func TestWhoListsTheRefusedLoginsOfAUser(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a := startApplications(t, 1)
+	for _, user := range []string{"app1", "app2"} {
+		a.succeeds("user add "+user+" --password-stdin", user)
+	}
+	refused := func(user string) {
+		cmd := exec.CommandContext(servertest.Context(t), servertest.Binary(t), "cli", "ls", "/")
+		cmd.Env = append(a.Env(), "TROUPE_SASL_USER="+user, "TROUPE_SASL_PASSWORD=wrong")
+		if out, err := cmd.CombinedOutput(); err == nil {
+			t.Fatalf("%s has logged in: %s", user, out)
+		}
+	}
+	for _, user := range []string{"app1", "app2", "stranger"} {
+		refused(user)
+	}
+	for user, other := range map[string]string{"app1": "app2", "sasl:app2": "app1"} {
+		a.awaitOutput("who "+user, "an anonymous client", "was refused", "(login_failed)")
+		if out, _ := a.run("who " + user); strings.Contains(out, other) {
+			t.Errorf("who %s: %s", user, out)
+		}
+	}
+	if out, _ := a.run("who --json"); strings.Contains(out, "stranger") {
+		t.Errorf("an unknown name, which may be a password, is recorded: %s", out)
+	}
+}
+
+func TestTopCountsClosedConnections(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a := startApplications(t, 1)
+	a.succeeds("user add billing --password-stdin", "billing")
+	top := regexp.MustCompile(`sasl:billing +(0 +)?([1-9]|0\.[1-9]).*\(\d+ closed\)`)
+	for _, command := range []string{"top", "top --group user"} {
+		servertest.Await(t, command+" lists the short sessions", func() error {
+			printed := make(chan string, 1)
+			go func() {
+				out, _ := a.run(command)
+				printed <- out
+			}()
+			for len(printed) == 0 {
+				_ = a.Members[0].Connect(asBilling).Close()
+			}
+			if out := <-printed; !top.MatchString(out) {
+				return errors.New(out)
+			}
+			return nil
+		})
+	}
 }
 
 func TestLogLevel(t *testing.T) {

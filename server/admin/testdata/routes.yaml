@@ -118,6 +118,7 @@
         path: with `group=path`, the root of the subtrees
         depth: with `group=path`, the number of levels
         limit: the number of rows, for clients by default 200 and at most 1,000
+        closed: add a row with the state `closed` for each host and user whose connections have closed since the previous request
     GET /sessions/{id}:
       help: A session's client, with up to 1,000 ephemeral nodes and 1,000 watches. The id has the form `0x10000a3f2c40001`.
       parameters: {paths: the number of ephemeral nodes to skip, watches: the number of watches to skip}

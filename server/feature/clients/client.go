@@ -36,6 +36,8 @@ const (
 	Gone = "gone"
 	// Unknown is the state of a session that may be connected to a member that did not respond.
 	Unknown = "unknown"
+	// Closed is the state of a row without a session, which sums the recently closed connections of one host and its users.
+	Closed = "closed"
 )
 
 // Client describes a session, a connection or, usually, both.
@@ -63,6 +65,7 @@ type Client struct {
 	UnreadBytes int64             `json:"unread_bytes,omitempty"` // output that waits for a full socket
 	UnreadMs    int64             `json:"unread_ms,omitempty"`    // how long the client has taken none; 0 below a second
 	Limited     bool              `json:"limited,omitempty"`      // requests wait for an operator's limit, which the latencies omit
+	Closed      int               `json:"closed,omitempty"`       // the number of connections in a row with the state Closed
 
 	// Fields of the session.
 	TimeoutMs  int64  `json:"timeout_ms"`

@@ -29,6 +29,7 @@ type Event struct {
 	Op      string   `json:"op,omitempty"`       // the denied operation, or the last one of a connection
 	Address string   `json:"address,omitempty"`
 	Users   []string `json:"users,omitempty"`
+	Claimed string   `json:"claimed_user,omitempty"` // the user of a refused login; unlike Users, it is not proven
 	Paths   []string `json:"paths,omitempty"`
 	// Omitted counts the paths that did not fit, and Hidden those that the caller may not see.
 	Omitted int32             `json:"omitted_paths,omitempty"`
@@ -43,7 +44,7 @@ type Event struct {
 // size estimates the memory that the event refers to.
 func (e *Event) size() int {
 	const perString = int(unsafe.Sizeof("")) + 8 // its header, and the rounding of its allocation
-	n := len(e.Text) + len(e.Address) + perString
+	n := len(e.Text) + len(e.Address) + len(e.Claimed) + perString
 	for _, list := range [][]string{e.Users, e.Paths} {
 		for _, s := range list {
 			n += len(s) + perString
@@ -66,7 +67,7 @@ func (e *Event) Host() string {
 // repeats reports whether e is another occurrence of an earlier event.
 func (e *Event) repeats(earlier *Event) bool {
 	return e.Kind == earlier.Kind && e.Member == earlier.Member && e.Reason == earlier.Reason && e.Op == earlier.Op &&
-		slices.Equal(e.Paths, earlier.Paths) && e.sameClient(earlier)
+		e.Claimed == earlier.Claimed && slices.Equal(e.Paths, earlier.Paths) && e.sameClient(earlier)
 }
 
 func (e *Event) sameClient(other *Event) bool {
@@ -82,10 +83,11 @@ func (e *Event) Matches(filter string) bool {
 		below := strings.TrimSuffix(filter, "/") + "/"
 		return slices.ContainsFunc(e.Paths, func(path string) bool { return path == filter || strings.HasPrefix(path, below) })
 	}
-	return filter == "" || filter == e.Address || filter == e.Host() || slices.ContainsFunc(e.Users, func(user string) bool {
+	isUser := func(user string) bool {
 		_, name, _ := strings.Cut(user, ":")
 		return filter == user || filter == name
-	})
+	}
+	return filter == "" || filter == e.Address || filter == e.Host() || isUser(e.Claimed) || slices.ContainsFunc(e.Users, isUser)
 }
 
 // onParent is the part of a Requirement that Story.Restrict completes with a path.

@@ -71,6 +71,7 @@ type ListRequest struct {
 	State   string `param:"state"`
 	Group   string `param:"group"`
 	Limit   count  `param:"limit" empty:""`
+	Closed  bool   `param:"closed"`
 	Path    string `param:"path"`
 	Depth   string `param:"depth"`
 }
@@ -85,6 +86,7 @@ func (s *Service) AnswerList(c *feature.Call, q ListRequest) (any, error) {
 		return s.answerStories(c.Context(), q)
 	}
 	query := Query{By: q.By, Filter: q.Filter, Address: q.Address, User: q.User, State: q.State, Group: q.Group, Limit: int(q.Limit)}
+	query.Closed = q.Closed
 	return s.List(c.Context(), query)
 }
 

@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/feature"
@@ -62,6 +62,9 @@ func (s *Service) record(o engine.ClientEvent) {
 	j := &s.journal
 	e := Event{Kind: o.Kind, AtMs: rt.Clock.WallMs(), Member: s.env.Members.Self(), Text: o.Text, Paths: o.Paths, Held: o.Held}
 	e.Address = o.Address
+	if o.Claimed != "" {
+		e.Claimed = auth.SchemeSASL + ":" + o.Claimed
+	}
 	stats := rt.Conns.Stats(o.Conn)
 	if stats != nil && o.Kind != engine.SessionEnded && o.Kind != engine.ClientFailed {
 		o.TimeoutMs = describeConnection(&e, stats)
@@ -75,7 +78,11 @@ func (s *Service) record(o engine.ClientEvent) {
 		}
 		return
 	case engine.ClientDisconnected:
-		if failure, ok := cmp.Or(stats, &engine.ConnStats{}).LastFailure.Load().(Event); ok && e.AtMs-failure.AtMs < lastFailureMs {
+		if stats == nil {
+			break
+		}
+		s.sampler.addClosed(o.Conn, stats, e.Users, rt.Clock.MonoUs())
+		if failure, ok := stats.LastFailure.Load().(Event); ok && e.AtMs-failure.AtMs < lastFailureMs {
 			j.Add(o.Session, 0, failure)
 		}
 	case engine.ServerPaused, engine.ServerLeaderless, engine.ServerStalled:

@@ -118,32 +118,41 @@ func (s *Service) ownList(ctx context.Context, q Query) (*memberList, error) {
 	if err := q.check(); err != nil {
 		return nil, err
 	}
-	all := s.own(ctx)
+	all, closed := s.own(ctx)
 	m := &memberList{Connections: len(all)}
 	for i := range all {
 		if id := all[i].Session; id != 0 {
 			m.Sessions = binary.BigEndian.AppendUint64(m.Sessions, uint64(id))
 		}
 	}
-	matching := slices.DeleteFunc(all, func(c Client) bool { return !q.matches(&c) })
+	excluded := func(c Client) bool { return !q.matches(&c) }
+	matching := slices.DeleteFunc(all, excluded)
+	closed = slices.DeleteFunc(closed, excluded)
 	if m.Matching = len(matching); q.Group != "" {
-		m.Groups = q.groups(matching)
+		m.Groups = q.groups(append(matching, closed...))
 		return m, nil
+	}
+	if q.Closed {
+		matching = append(matching, closed...)
+		m.Matching = len(matching)
 	}
 	m.Clients = q.first(matching)
 	return m, nil
 }
 
-// own lists all clients that are connected to this server.
-func (s *Service) own(ctx context.Context) []Client {
+// own lists all clients that are connected to this server, and the rows for the connections that have closed during the measurement.
+func (s *Service) own(ctx context.Context) (list, closed []Client) {
 	conns := s.env.Runtime.Conns.All()
 	now := s.env.Runtime.Clock.MonoUs()
 	wall := s.env.Runtime.Clock.WallMs()
-	present := &sample{at: now, conns: make(map[messages.ConnID]counts, len(conns))}
+	present := &sample{at: now, conns: make(map[messages.ConnID]counts, len(conns)), closed: map[origin]closedRow{}}
 	for _, c := range conns {
 		present.conns[c.ID] = countsOf(c.Stats)
 	}
-	base := s.sampler.next(present)
+	base, closed := s.sampler.next(present)
+	for i := range closed {
+		closed[i].Member = s.env.Members.Self()
+	}
 	v := s.env.View()
 	watches := map[messages.ConnID]int{}
 	if v != nil {
@@ -151,25 +160,22 @@ func (s *Service) own(ctx context.Context) []Client {
 			watches = a.Paths
 		}
 	}
-	list := make([]Client, len(conns))
+	list = make([]Client, len(conns))
 	for i, conn := range conns {
 		c := &list[i]
 		*c = clientOf(conn.Stats, wall)
 		c.Member = s.env.Members.Self()
 		c.Watches = watches[conn.ID]
-		at := present.conns[conn.ID]
-		if base != nil {
-			if from, ok := base.conns[conn.ID]; ok {
-				c.Now = rates(from, at, now-base.at)
-				continue
-			}
+		if base != nil { // a new connection has the same window, so that its first burst is not extrapolated
+			c.Now = rates(base.conns[conn.ID], present.conns[conn.ID], now-base.at)
+		} else {
+			c.Now = rates(counts{}, present.conns[conn.ID], max(wall-conn.Stats.Established, 1)*1000)
 		}
-		c.Now = rates(counts{}, at, max(wall-conn.Stats.Established, 1)*1000)
 	}
 	if v != nil {
 		countEphemerals(v.Tree, list)
 	}
-	return list
+	return list, closed
 }
 
 func countsOf(s *engine.ConnStats) counts {
@@ -189,9 +195,7 @@ func clientOf(s *engine.ConnStats, nowMs int64) Client {
 	if ms := nowMs - s.FullSince.Load(); c.UnreadBytes > 0 && ms >= minUnreadMs {
 		c.UnreadMs = ms
 	}
-	if !s.InProcess && c.BytesOut > 0 {
-		c.TLS = new(s.Encrypted.Load())
-	}
+	c.TLS = tlsOf(s)
 	if n := s.Replies.Load(); n > 0 {
 		c.AverageUs = s.SumLatency.Load() / n
 	}
@@ -202,6 +206,14 @@ func clientOf(s *engine.ConnStats, nowMs int64) Client {
 		c.Users = usersOf(*ids)
 	}
 	return c
+}
+
+// tlsOf returns the value of Client.TLS.
+func tlsOf(s *engine.ConnStats) *bool {
+	if s.InProcess || s.BytesOut.Load() == 0 {
+		return nil
+	}
+	return new(s.Encrypted.Load())
 }
 
 // usersOf returns the names of identities, without addresses and secrets. It never returns nil.

@@ -30,6 +30,7 @@ type Query struct {
 	Sessions []ID   `json:"sessions,omitempty"` // only these sessions
 	Group    string `json:"group,omitempty"`    // ByAddress, ByUser or "tls" to return groups instead of clients
 	Limit    int    `json:"limit,omitempty"`    // number of rows; the default is 200 and the maximum 1000
+	Closed   bool   `json:"closed,omitempty"`   // also return rows with the state Closed; groups always include them
 }
 
 // The values of Query.Group.
@@ -46,7 +47,8 @@ const anonymous = "none"
 type Group struct {
 	Name       string  `json:"name"`
 	Clients    int     `json:"clients"`
-	Requests   float64 `json:"requests"` // per second, like BytesIn and BytesOut
+	Closed     int     `json:"closed,omitempty"` // further connections, which have closed during the measurement of the rates
+	Requests   float64 `json:"requests"`         // per second, like BytesIn and BytesOut
 	BytesIn    float64 `json:"bytes_in"`
 	BytesOut   float64 `json:"bytes_out"`
 	AverageUs  int64   `json:"latency_us"` // the highest average of any client
@@ -75,7 +77,7 @@ var columns = map[string]column{
 
 func (c *Client) bytes() float64 { return c.Now.BytesIn + c.Now.BytesOut }
 
-func byClients(g *Group) float64 { return float64(g.Clients) }
+func byClients(g *Group) float64 { return float64(g.Clients + g.Closed) }
 
 // Columns returns the columns that a Query can sort by.
 func Columns() []string { return slices.Sorted(maps.Keys(columns)) }
@@ -159,9 +161,13 @@ func (q *Query) groups(list []Client) []Group {
 	by := map[string]*Group{}
 	for i := range list {
 		c := &list[i]
+		connected := 1
+		if c.State == Closed {
+			connected = 0
+		}
 		for _, name := range q.groupsOf(c) {
 			add(by, &Group{
-				Name: name, Clients: 1, Requests: c.Now.Requests, BytesIn: c.Now.BytesIn, BytesOut: c.Now.BytesOut,
+				Name: name, Clients: connected, Closed: c.Closed, Requests: c.Now.Requests, BytesIn: c.Now.BytesIn, BytesOut: c.Now.BytesOut,
 				AverageUs: c.Now.AverageUs, Waiting: c.Waiting, Watches: c.Watches, Ephemerals: c.Ephemerals,
 			})
 		}
@@ -176,6 +182,7 @@ func add(by map[string]*Group, g *Group) {
 		return
 	}
 	sum.Clients += g.Clients
+	sum.Closed += g.Closed
 	sum.Requests += g.Requests
 	sum.BytesIn += g.BytesIn
 	sum.BytesOut += g.BytesOut
@@ -192,7 +199,7 @@ func (q *Query) firstGroups(by map[string]*Group, limit int) []Group {
 	}
 	key := columns[q.By].group
 	slices.SortFunc(list, func(a, b Group) int {
-		return cmp.Or(cmp.Compare(key(&b), key(&a)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(key(&b), key(&a)), cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Name, b.Name))
 	})
 	return list[:min(len(list), limit)]
 }

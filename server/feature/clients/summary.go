@@ -15,7 +15,7 @@ import (
 
 // RefusalID returns the id under which a Journal counts the equal refusals of a client that has no session. Real ids are higher.
 func RefusalID(e *Event) messages.SessionID {
-	return messages.SessionID(crc32.ChecksumIEEE([]byte(e.Host() + " " + withoutNumbers(shorten(e.Text)))))
+	return messages.SessionID(crc32.ChecksumIEEE([]byte(e.Host() + " " + withoutNumbers(shorten(e.Text)) + e.Claimed)))
 }
 
 // shortenRefusal reduces the story to one event if the client has got no session, or if its only connection has failed to log in.
@@ -70,7 +70,7 @@ func Summarize(stories []*SessionStory) []*SessionStory {
 func (s *SessionStory) pattern() string {
 	text := fmt.Sprintf("%q %q %q", (&Event{Address: s.Address}).Host(), s.Users, withoutNumbers(strings.Join(s.Conclusion, " ")))
 	for _, e := range s.Events {
-		text += fmt.Sprintf("%q %q %q %d", e.Host(), withoutNumbers(e.Text), e.Paths, e.Hidden)
+		text += fmt.Sprintf("%q %q %q %q %d", e.Host(), e.Claimed, withoutNumbers(e.Text), e.Paths, e.Hidden)
 	}
 	return text
 }

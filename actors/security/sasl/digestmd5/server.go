@@ -130,8 +130,11 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 			e.secret = secrets[i]
 		}
 	}
-	if !known || reply == "" {
+	if !known { // the name is not reported, because it may be a password in the wrong field
 		return nil, errBadCredentials
+	}
+	if reply == "" {
+		return nil, &sasl.PasswordError{User: user, Err: errBadCredentials}
 	}
 	e.user = user
 	return []byte(reply), nil

@@ -63,6 +63,7 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
+	query.Set("closed", "true")
 	var first clients.List
 	if err := server.callPath(ctx, http.MethodGet, "/sessions", query, &first); err != nil {
 		return err
@@ -144,6 +145,7 @@ type groupRow struct {
 	Waiting    int64  `json:"waiting"`
 	Watches    int    `json:"watches"`
 	Ephemerals int    `json:"ephemerals"`
+	Note       string `json:"note,omitempty"`
 }
 
 // Rows implements Tabular.
@@ -153,7 +155,7 @@ func (l clientsJSON) Rows() any {
 		for _, g := range l.Groups {
 			rows = append(rows, groupRow{
 				Name: g.Name, Clients: g.Clients, Requests: fmt.Sprintf("%.1f", g.Requests), Data: text.FormatSize(int64(g.BytesIn + g.BytesOut)),
-				Latency: latencyText(g.AverageUs), Waiting: g.Waiting, Watches: g.Watches, Ephemerals: g.Ephemerals,
+				Latency: latencyText(g.AverageUs), Waiting: g.Waiting, Watches: g.Watches, Ephemerals: g.Ephemerals, Note: closedNote(g.Closed),
 			})
 		}
 		return rows
@@ -212,7 +214,7 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		case query.Has("address"):
 			env.printf("no connected client has this address\n")
 		default:
-			env.printf("no connected client has this user; a failed SASL login or a refused certificate has only an address\n")
+			env.printf("no connected client has this user; an unknown user name or a refused certificate has only an address\n")
 		}
 		_ = env.printTable(l)
 		if l.Matching > len(l.Clients) && len(l.Groups) == 0 {
@@ -235,7 +237,15 @@ func noteOf(c *clients.Client) (note string) {
 	if c.Limited {
 		note += " (limited)"
 	}
-	return strings.TrimSpace(note)
+	return strings.TrimSpace(note + " " + closedNote(c.Closed))
+}
+
+// closedNote returns the note for a row whose rates include closed connections.
+func closedNote(connections int) string {
+	if connections == 0 {
+		return ""
+	}
+	return fmt.Sprintf("(%d closed)", connections)
 }
 
 // printDelays reports a client that waits for a limit, or does not keep up with its replies.
