@@ -29,7 +29,7 @@ type Event struct {
 	Path       string   `json:"path,omitempty"`        // it matches the filter; of a multi, the failed operation or else the first write
 	OtherPaths int      `json:"other_paths,omitempty"` // the number of further paths, as in a multi
 	PathHidden bool     `json:"path_hidden,omitempty"` // an ACL hides the path from the reader
-	Result     string   `json:"result,omitempty"`      // "ok" or the error; for a multi, that of the failed operation
+	Result     string   `json:"result,omitempty"`      // "ok" or the error; for a multi or multiRead, that of the first failed operation
 	DurationUs int64    `json:"duration_us"`           // from reading the request until its reply is ready for the socket
 	Session    string   `json:"session,omitempty"`
 	Users      []string `json:"users,omitempty"`   // such as sasl:ann

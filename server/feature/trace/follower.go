@@ -49,7 +49,7 @@ type pending struct {
 	op         messages.OpCode
 	receivedUs int64
 	body       []byte
-	failed     int // the position of the operation of a multi that has failed, counted from 1; otherwise 0
+	failed     int // the position of the first failed operation of a multi or multiRead, counted from 1; otherwise 0
 }
 
 func (r *recorder) newFollower(stats *engine.ConnStats) engine.ConnObserver {
@@ -95,20 +95,31 @@ func (f *follower) Output(frames []byte, pieces []messages.Piece) {
 	now := f.recorder.rt.Clock.MonoUs()
 	for at := 0; at+replyHeaderSize <= len(frames) && f.next < len(f.pending); {
 		frame := frames[at:]
-		if p := &f.pending[f.next]; p.xid == int32(binary.BigEndian.Uint32(frame[4:])) {
-			f.next++
-			code := messages.ErrCode(binary.BigEndian.Uint32(frame[16:]))
-			if p.op == messages.OpMulti && code == messages.ErrOK {
-				code, p.failed = multiError(frame[replyHeaderSize:])
-			}
-			f.finish(p, code, messages.Zxid(binary.BigEndian.Uint64(frame[8:])), now)
-		}
+		p := &f.pending[f.next]
+		answered := p.xid == int32(binary.BigEndian.Uint32(frame[4:]))
+		code := messages.ErrCode(binary.BigEndian.Uint32(frame[16:]))
+		// A failed read can follow any number of values, so the frame of a multiRead is needed with its pieces.
+		join := answered && p.op == messages.OpMultiRead && code == messages.ErrOK && len(f.traces) > 0
+		var joined []byte
 		start, left := at, 4+int(binary.BigEndian.Uint32(frame))
 		for ; len(pieces) > 0 && pieces[0].At-at < left; pieces = pieces[1:] {
 			if pieces[0].At > start {
+				if join {
+					joined = append(append(joined, frames[at:pieces[0].At]...), pieces[0].Data...)
+				}
 				left -= pieces[0].At - at + len(pieces[0].Data)
 				at = pieces[0].At
 			}
+		}
+		if join {
+			d := jute.NewDecoder(append(joined, frames[at:min(at+left, len(frames))]...)[replyHeaderSize:])
+			code, p.failed = jute.FirstReadError(&d)
+		} else if answered && p.op == messages.OpMulti && code == messages.ErrOK {
+			code, p.failed = multiError(frame[replyHeaderSize:])
+		}
+		if answered {
+			f.next++
+			f.finish(p, code, messages.Zxid(binary.BigEndian.Uint64(frame[8:])), now)
 		}
 		at += left
 	}

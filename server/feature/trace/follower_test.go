@@ -124,6 +124,37 @@ func TestRepliesAreFoundBetweenPieces(t *testing.T) {
 	}
 }
 
+func TestMultiReadShowsItsFirstFailedPart(t *testing.T) {
+	value := make([]byte, 100)
+	read := (&jute.MultiResult{Op: messages.OpGetData, Data: value}).Append(nil)
+	plain := (&jute.MultiResult{Op: messages.OpError, Err: messages.ErrNoAuth}).Append(nil)
+	keeper := jute.AppendMultiHeader(nil, jute.MultiHeader{Op: messages.OpGetData, Err: messages.ErrNoNode})
+	var ops []jute.MultiOp
+	for _, path := range []string{"/a", "/b", "/c"} {
+		ops = append(ops, jute.MultiOp{Op: messages.OpGetData, Record: jute.PathWatch{Path: []byte(path)}})
+	}
+	for want, results := range map[string][]byte{
+		"/a ok":                            slices.Concat(read, read, read),
+		"/b " + messages.ErrNoAuth.Error(): slices.Concat(read, plain, plain),
+		"/c " + messages.ErrNoNode.Error(): slices.Concat(read, read, keeper),
+	} {
+		const valueAt = replyHeaderSize + 9 + 4
+		frame := replyFrame(1, messages.ErrOK, jute.AppendMultiEnd(results))
+		for _, out := range []messages.Output{
+			{Frames: frame},
+			{Frames: slices.Concat(frame[:valueAt], frame[valueAt+len(value):]), Pieces: []messages.Piece{{At: valueAt, Data: value}}},
+		} {
+			r := newRig(t)
+			s := r.start("")
+			r.request(1, messages.OpMultiRead, jute.AppendMulti(nil, ops))
+			r.conn.Output(out.Frames, out.Pieces)
+			if got := summary(s); got != "multiRead "+want {
+				t.Errorf("with %d pieces: got %q, want %q", len(out.Pieces), got, want)
+			}
+		}
+	}
+}
+
 func TestRecordsContainNoSecret(t *testing.T) {
 	r := newRig(t)
 	s := r.start("")
