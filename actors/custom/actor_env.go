@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -136,6 +137,15 @@ func (e *Env) History(after messages.Zxid, f func(*messages.Proposal) bool) erro
 	})
 }
 
+// noHistory wraps an error of the log in ErrNoHistory. The log's reader reports every gap as damage, with a remedy that discards data. But
+// a purge or a restore leaves a gap too, and the background verification reports real damage, so that text is dropped.
+func noHistory(err error) error {
+	if errors.Is(err, disk.ErrDamaged) {
+		return ErrNoHistory
+	}
+	return fmt.Errorf("%w: %w", ErrNoHistory, err)
+}
+
 func readHistory(store *persistence.Store, after, upTo messages.Zxid, f func(*messages.Proposal) bool) error {
 	if after >= upTo {
 		return nil
@@ -143,7 +153,7 @@ func readHistory(store *persistence.Store, after, upTo messages.Zxid, f func(*me
 	defer store.Hold()() // nothing is purged during the reading
 	reader, err := store.ReadLog(after)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrNoHistory, err)
+		return noHistory(err)
 	}
 	defer reader.Close()
 	for after < upTo {
@@ -152,7 +162,7 @@ func readHistory(store *persistence.Store, after, upTo messages.Zxid, f func(*me
 			return fmt.Errorf("%w: the log ends at %v, but the tree is at %v", ErrLogBehind, after, upTo)
 		}
 		if err != nil {
-			return fmt.Errorf("%w: %w", ErrNoHistory, err)
+			return noHistory(err)
 		}
 		zxid := messages.Zxid(rec.Zxid)
 		if zxid > upTo {
