@@ -193,6 +193,12 @@ func runLeader(ctx context.Context, env *Env, _ Arguments) error {
 	if answer.ID == 0 && err == nil { // the command also explains why there is no leader
 		err = server.ask(ctx, http.MethodGet, "leader", nil, &answer)
 	}
+	if answer == (leaderAnswer{}) && err == nil { // the server follows ZooKeeper or is read-only
+		var r status.Overview
+		if err = server.callPath(ctx, http.MethodGet, "/status", nil, &r); err == nil {
+			err = noLeader(&r)
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -212,8 +218,10 @@ func (a admin) leaderFromStatus(ctx context.Context) (leaderAnswer, error) {
 			return leaderAnswer{Leads: r.Asked == m.ID, ID: int(m.ID), Host: host}, nil
 		}
 	}
-	return leaderAnswer{}, fmt.Errorf("there is no leader: %s", r.Summary)
+	return leaderAnswer{}, noLeader(&r)
 }
+
+func noLeader(r *status.Overview) error { return fmt.Errorf("no member is the leader: %s", r.Summary) }
 
 func moveLeaderCommand() *Command {
 	return &Command{
