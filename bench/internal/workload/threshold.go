@@ -251,7 +251,8 @@ func (t threshold) evaluate(ph *phaseSpec, r *load.Result, failedKinds kindSet) 
 	case t.metric == metricElapsed:
 		return outcome, false
 	case t.metric == metricErrors:
-		return t.compare(float64(failed) / float64(max(1, failed+r.Answers))), failed+r.Answers > 0
+		total := failed + r.Answers
+		return requireSamples(t.compare(float64(failed)/float64(max(1, total))), total, t.limit), total > 0
 	case t.metric == metricRate && t.op == "":
 		return t.evaluateRate(ph, r, float64(r.Answers)), true
 	case len(hopeless) > 0:
@@ -267,7 +268,9 @@ func (t threshold) evaluate(ph *phaseSpec, r *load.Result, failedKinds kindSet) 
 // evaluateLatency compares the slowest kind of operation with the limit.
 func (t threshold) evaluateLatency(rows []figure.Latency) (outcome load.Threshold) {
 	worst := -1.0
+	var count int64
 	for _, l := range rows {
+		count += l.Count
 		us, note := l.MeanUS, ""
 		switch {
 		case !l.Supports(t.percent):
@@ -286,6 +289,22 @@ func (t threshold) evaluateLatency(rows []figure.Latency) (outcome load.Threshol
 	}
 	if outcome.Met && worst >= float64(figure.LatencyMax.Microseconds()) {
 		return load.Threshold{Text: fmt.Sprintf(" is above %v, the longest latency that can be measured", figure.LatencyMax)}
+	}
+	// A run without any reconnect meets a limit on reconnects, so a few fast ones must meet it too.
+	if t.percent <= 50 || t.op == opReconnect.String() || t.op == opSetWatches.String() {
+		return outcome
+	}
+	return requireSamples(outcome, count, 1-t.percent/100)
+}
+
+// requireSamples fails an outcome that is met with too few samples to contain the share of exceptions that its limit tolerates.
+func requireSamples(outcome load.Threshold, count int64, tolerated float64) load.Threshold {
+	if !outcome.Met || tolerated <= 0 {
+		return outcome
+	}
+	if needed := math.Ceil((1 - 1e-6) / tolerated); float64(count) < needed { // as in figure.Latency.Supports
+		return load.Threshold{Text: fmt.Sprintf(" was not checked, because it needs %s samples, but has %d: measure for longer",
+			figure.Count(needed), count)}
 	}
 	return outcome
 }

@@ -53,7 +53,12 @@ func TestThresholdOutcomes(t *testing.T) {
 		"median: 51ms":          "false",
 		"op: get, mean: 49ms":   "false",
 		"op: get, p12.5: 13ms":  "true",
-		"p99.99: 2s":            "true w.yaml:5: p99.99: measured 1.00 s, maximum 2.00 s (the slowest of only 10)",
+		"p99: 2s":               "true w.yaml:5: p99: measured 1.00 s, maximum 2.00 s (the slowest of only 10)",
+		"p99.99: 2s":            "false w.yaml:5: p99.99 was not checked, because it needs 10,000 samples, but has 990",
+		"op: list, p90: 2s":     "true",
+		"op: list, p99: 2s":     "false w.yaml:5: p99 of list was not checked, because it needs 100 samples, but has 10",
+		"op: list, p99: 1ms":    "false w.yaml:5: p99 of list: measured 1.00 s",
+		"op: list, max: 2s":     "true",
 		"max: 999ms":            "false",
 		"op: set, p99: 1h":      "false w.yaml:5: p99 of set was never measured",
 		"op: set, min-rate: 1":  "false",
@@ -72,6 +77,16 @@ func TestThresholdOutcomes(t *testing.T) {
 		mustParse(t, onePhase("", "steps: [get, list]")+"thresholds: [{"+text+"}]").applyThresholds([]*load.Result{r}, nil)
 		if got := fmt.Sprint(r.Thresholds); len(r.Thresholds) != 1 || !strings.HasPrefix(got, "[{"+want) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestErrorRateNeedsEnoughRequests(t *testing.T) {
+	for limit, want := range map[string]bool{"1%": false, "2%": true, "0": true} {
+		r := phaseResult(2, risingLatency("get", 50, time.Millisecond))
+		mustParse(t, onePhase("", "steps: [get]")+"thresholds: [{error-rate: "+limit+"}]").applyThresholds([]*load.Result{r}, nil)
+		if r.Thresholds[0].Met != want {
+			t.Errorf("%s: got %v", limit, r.Thresholds)
 		}
 	}
 }
