@@ -4,6 +4,8 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +48,19 @@ func TestPlantedGeneratorLimitIsNamed(t *testing.T) {
 		c.SetArgs(strings.Fields("--find-rate max=10ms --rate 1 -d 200ms --warmup 0s --keys 2 -s " + address))
 		if err := c.ExecuteContext(t.Context()); !strings.Contains(out.String(), "limited by the load generator.") {
 			return errors.Join(err, errors.New(out.String()))
+		}
+		return nil
+	})
+}
+
+func TestUsageOfEachMemberIsReported(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
+	line := regexp.MustCompile(`(?m)^write: server \d: \d+\.\d+ cores, [1-9][\d,]* fsyncs/s`)
+	servertest.RetrySlower(t, 2*time.Second, func(d time.Duration) error {
+		out, err := execute("write", "-c", "1", "--keys", "2", "--rate", "50", "--warmup", "0s", "-d", d.String(), "-s", e.Leader().Address())
+		if len(line.FindAllString(out, -1)) != 3 {
+			return fmt.Errorf("%w: %s", errors.Join(servertest.ErrTooSlow, err), out)
 		}
 		return nil
 	})

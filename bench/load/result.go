@@ -84,6 +84,8 @@ type Result struct {
 
 	// Bottlenecks holds the diagnoses of the servers that gave one. The command sets it; [Run] leaves it empty.
 	Bottlenecks []Bottleneck `json:"bottlenecks,omitempty"`
+	// Members has the usage of the Troupe servers that reported it, whether or not they had clients. The command sets it.
+	Members []MemberUsage `json:"members,omitempty"`
 	// Evidence is empty in a merged result.
 	Evidence Evidence `json:"evidence,omitzero"`
 	// OpenLoop is nil for a closed loop.
@@ -106,6 +108,34 @@ type Bottleneck struct {
 // String returns one line that is safe to print.
 func (b Bottleneck) String() string {
 	return text.Printable(fmt.Sprintf("bottleneck on %s: %s. %s", b.Server, b.Cause, b.Reason))
+}
+
+// MemberUsage is what one server used during Seconds, which cover most of the measured time. It includes the work for other clients.
+type MemberUsage struct {
+	ID         int     `json:"id"` // 0 if it is standalone
+	Seconds    float64 `json:"seconds"`
+	CPUSeconds float64 `json:"cpu_seconds,omitempty"` // absent if its system does not report it
+	Writes     int64   `json:"writes"`                // transactions that it applied
+	Fsyncs     int64   `json:"fsyncs"`                // of the transaction log
+	// WrittenBytes is what its process wrote to disks: whole pages, including snapshots. It is absent if the system reported none.
+	WrittenBytes int64 `json:"written_bytes,omitempty"`
+}
+
+// String returns one line with the rates.
+func (u MemberUsage) String() string {
+	seconds := max(u.Seconds, 1e-9)
+	var parts []string
+	if u.CPUSeconds > 0 {
+		parts = append(parts, fmt.Sprintf("%.2f cores", u.CPUSeconds/seconds))
+	}
+	parts = append(parts, figure.Count(float64(u.Fsyncs)/seconds)+" fsyncs/s")
+	if u.WrittenBytes > 0 {
+		parts = append(parts, text.FormatSize(int64(float64(u.WrittenBytes)/seconds))+"/s to disk")
+	}
+	if u.WrittenBytes > 0 && u.Writes > 0 {
+		parts = append(parts, text.FormatSize(u.WrittenBytes/u.Writes)+" per write")
+	}
+	return text.Server(uint8(u.ID)) + ": " + strings.Join(parts, ", ")
 }
 
 // Message is an error text and how often it came.

@@ -60,6 +60,9 @@ func (r *Result) Notes() string {
 	if used := r.resources(); used != "" {
 		fmt.Fprintf(&b, "%s: %s\n", r.Scenario, used)
 	}
+	for _, m := range r.Members {
+		fmt.Fprintf(&b, "%s: %v\n", r.Scenario, m)
+	}
 	if r.Interrupted {
 		fmt.Fprintf(&b, "%s: interrupted after %.1f s\n", r.Scenario, r.Seconds)
 	}

@@ -34,6 +34,10 @@ var serverCauses = map[string]suspect{
 	"followers": {
 		rank: rankFollowers, subject: "slow followers", next: "Check their disks and links; `troupe trace --actors` shows which is slow.",
 	},
+	"distance": {
+		rank: rankFollowers, subject: "the round trip between the members",
+		next: "Keep more requests outstanding, or move the members closer. If `ping` is much faster, a link or a member is overloaded.",
+	},
 	"leader": {rank: rankLeader, subject: "the wait for the leader", next: "Run `troupe trace --actors` to time each member and link."},
 }
 
@@ -50,6 +54,11 @@ func (a *analysis) suspectServers() {
 		for _, d := range s.polls {
 			if d.Paused {
 				d.Cause = "paused"
+			}
+			// Only the leader measures round trips. A forwarded write needs up to two, so one may be a little less than half of its delay.
+			if trip := a.roundTripsUS[d.member]; d.Cause == "leader" && d.DelayUS > 0 && trip >= 0.4*d.DelayUS {
+				d.Cause = "distance"
+				d.Reason += " Its round trip to the leader takes " + figure.US(trip) + "."
 			}
 			if a.applies(d, s.limits) {
 				counts[d.Cause]++
@@ -86,7 +95,7 @@ func (a *analysis) applies(d diagnosis, limits []limit) bool {
 		return false
 	}
 	switch d.Cause {
-	case "disk", "followers", "leader":
+	case "disk", "followers", "distance", "leader":
 		return (len(a.Latency) == 0 || slices.ContainsFunc(a.Latency, isWrite)) && (d.Cause != "disk" || a.waitedFor(d))
 	case "limit":
 		return (a.nearLimit(limits) && !a.Evidence.Paced) || a.total.P99US >= slowUS

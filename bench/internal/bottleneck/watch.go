@@ -19,6 +19,8 @@ const (
 	pollInterval, requestTimeout = time.Second, 5 * time.Second
 	// MinRun is the length below which a measurement is not worth the second that a server needs for its diagnosis.
 	MinRun = 250 * time.Millisecond
+	// maxOverrun is the factor by which the period of a member's usage may exceed the measured time.
+	maxOverrun = 1.1
 	// NeedsRole is the advice after a denied request.
 	NeedsRole = "Repeat the run as a user with the role viewer (see `troupe help security`), which adds the servers' diagnosis."
 	tooShort  = "Measure for several seconds, so that the servers can give their diagnosis."
@@ -47,6 +49,9 @@ type Watcher struct {
 type diagnoses struct {
 	servers []server
 	missing string // the advice if no server has responded
+
+	usage        []load.MemberUsage
+	roundTripsUS map[int]float64 // to the leader, by server id
 }
 
 type server struct {
@@ -66,6 +71,7 @@ type diagnosis struct {
 	latencyUS  float64 // the mean time of a request inside the server; infinite if it is unknown
 	background bool    // no client waits for the node
 	leads      bool
+	member     int // its id
 	members    int // of the server's ensemble; 0 if it is standalone
 }
 
@@ -106,6 +112,8 @@ func (w *Watcher) Conclude(r *load.Result, missed bool) {
 			r.Bottlenecks = append(r.Bottlenecks, s.polls[len(s.polls)-1].Bottleneck)
 		}
 	}
+	// A reading after the end of a short run would dilute the rates with idle time.
+	r.Members = slices.DeleteFunc(d.usage, func(u load.MemberUsage) bool { return u.Seconds > maxOverrun*r.Seconds })
 	r.Conclusion = conclude(r, *d, missed)
 }
 
@@ -117,14 +125,27 @@ func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}
 		d.missing = tooShort
 		return
 	}
+	defer w.disconnect()
 	d.servers, d.missing = make([]server, len(w.Ports)+w.Unreached), "Check the servers with `troupe status`."
 	var all sync.WaitGroup
 	for i, port := range w.Ports {
-		all.Go(func() { w.poll(ctx, &d.servers[i], port, began, ended) })
+		all.Go(func() {
+			if i == 0 { // any server reports on all members
+				before := fetchMembers(ctx, port)
+				defer func() { d.addMembers(before, fetchMembers(ctx, port)) }()
+			}
+			w.poll(ctx, &d.servers[i], port, began, ended)
+		})
 	}
 	all.Wait()
 	if slices.ContainsFunc(d.servers, func(s server) bool { return s.denied }) {
 		d.missing = NeedsRole
+	}
+}
+
+func (w *Watcher) disconnect() {
+	if w.Disconnect != nil {
+		w.Disconnect()
 	}
 }
 
@@ -140,11 +161,6 @@ func wait(d time.Duration, ended <-chan struct{}) bool {
 
 // poll continues after a failed request, because a server that was paused reports that afterward.
 func (w *Watcher) poll(ctx context.Context, s *server, port *adminport.Port, began time.Time, ended <-chan struct{}) {
-	disconnect := w.Disconnect
-	if disconnect == nil {
-		disconnect = func() {}
-	}
-	defer disconnect()
 	for running := true; running; {
 		err := s.fetch(ctx, port, time.Since(began))
 		s.failed = err != nil && ctx.Err() == nil
@@ -152,7 +168,7 @@ func (w *Watcher) poll(ctx context.Context, s *server, port *adminport.Port, beg
 		if s.denied {
 			return
 		}
-		disconnect()
+		w.disconnect()
 		running = wait(pollInterval, ended)
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollInterval)
@@ -174,6 +190,7 @@ func (s *server) fetch(ctx context.Context, port *adminport.Port, period time.Du
 	type node struct{ ID, Place string }
 	var actors struct {
 		Problem, State string
+		Member         int
 		Members        []int
 		Nodes          []node
 		LatencyUS      float64   `json:"latency_us"`
@@ -187,6 +204,7 @@ func (s *server) fetch(ctx context.Context, port *adminport.Port, period time.Du
 		d.latencyUS = actors.LatencyUS
 		d.background = slices.Contains(actors.Nodes, node{d.Node, "after-commit"})
 		d.leads = actors.State == "leader"
+		d.member = actors.Member
 		d.members = len(actors.Members)
 		s.polls = append(s.polls, *d)
 	}

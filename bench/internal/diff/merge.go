@@ -173,6 +173,9 @@ func add(m, r *load.Result) {
 	m.ServerVersion, m.Commit = joinDistinct(m.ServerVersion, r.ServerVersion), joinDistinct(m.Commit, r.Commit)
 	m.Definition, m.Workload = cmp.Or(m.Definition, r.Definition), cmp.Or(m.Workload, r.Workload)
 	m.ErrorsAllowed = m.ErrorsAllowed && r.ErrorsAllowed
+	if len(m.Members) == 0 { // each generator has seen the members' usage for the whole load
+		m.Members = r.Members
+	}
 	for _, message := range r.Messages {
 		if i := slices.IndexFunc(m.Messages, func(known load.Message) bool { return known.Text == message.Text }); i >= 0 {
 			m.Messages[i].Count += message.Count

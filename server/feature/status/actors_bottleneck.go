@@ -275,8 +275,22 @@ func (w actorWindow) slowFollowers(nodes []ActorNode) *suspect {
 	if quorum < busyDelay || quorum < 2*w.ownLog() {
 		return nil
 	}
+	if l := w.last().quorumLearner(); 2*micros(l.RoundTripUs) >= quorum {
+		return newSuspect(rankDelay, quorum, nodeID(kindHandler, l.ID), "distance",
+			"Writes wait %s for a quorum, and the round trip to server %d alone takes %s.", brief(quorum), l.ID, brief(micros(l.RoundTripUs)))
+	}
 	slowest.delay, slowest.Reason = quorum, fmt.Sprintf("Writes wait for %s: %s.", subject, slowest.Reason)
 	return slowest
+}
+
+// quorumLearner returns the most distant follower that the nearest majority needs, or the zero value if there is no majority.
+func (s *actorSample) quorumLearner() zab.LearnerStatus {
+	followers := slices.DeleteFunc(slices.Clone(s.leading.Learners), func(l zab.LearnerStatus) bool { return !l.Synced || l.Observer })
+	slices.SortFunc(followers, func(a, b zab.LearnerStatus) int { return cmp.Compare(a.RoundTripUs, b.RoundTripUs) })
+	if needed := s.voters / 2; needed > 0 && needed <= len(followers) {
+		return followers[needed-1]
+	}
+	return zab.LearnerStatus{}
 }
 
 // maxIdleReads is the number of reads per second up to which they do not explain why requests are always unanswered.
@@ -286,16 +300,20 @@ const maxIdleReads = 50
 func (w actorWindow) slowLeader() *suspect {
 	now := w.last()
 	var found *suspect
+	leader := fmt.Sprintf("leader, server %d,", now.leader)
+	if now.leader == 0 {
+		leader = "leader of ZooKeeper"
+	}
 	writes := now.writes.minus(w.first().writes)
 	delay := writes.mean(time.Microsecond)
 	stall := w.stalled(func(s *actorSample) bool { return s.outstanding > 0 && s.writes == now.writes })
 	switch {
 	case stall > 0 && w.rate(now.reads.minus(w.first().reads).count) <= maxIdleReads:
 		found = newSuspect(rankLeader, stall, nodeLearner, "leader",
-			"The leader, server %d, has completed no write of this member for at least %s.", now.leader, brief(stall))
+			"The %s has completed no write of this member for at least %s.", leader, brief(stall))
 	case slow(delay, slowDelay, w.share(writes.sum), writes.count):
 		found = newSuspect(rankLeader, delay, nodeLearner, "leader",
-			"Writes wait %s for the leader, server %d, and no actor of this member is slow.", brief(delay), now.leader)
+			"Writes wait %s for the %s and no actor of this member is slow.", brief(delay), leader)
 	default:
 		return nil
 	}

@@ -54,6 +54,7 @@ type actorSample struct {
 	lapsed  bool // see Facts.LeaseLapsed
 	self    messages.ServerID
 	leader  messages.ServerID
+	voters  int
 	leading zab.LeaderStatus
 
 	tree   []engine.ActorInfo
@@ -142,6 +143,7 @@ func (c *Collector) sampleActors() *actorSample {
 	if e, ok := c.env.Ensemble(); ok {
 		s.self, s.leader, s.leading = e.ID, e.Leader, e.LeaderStatus
 		s.lapsed = e.LeaseLapsed
+		s.voters = len(e.Members.Voters())
 	}
 	for i := range s.tree {
 		if a := &s.tree[i]; strings.HasPrefix(a.Kind, wrapperPrefix) { // a background task, which must not be mistaken for a stage

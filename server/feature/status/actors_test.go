@@ -14,6 +14,7 @@ import (
 // idleSample returns a sample of server 1, which has one stage at a hook point.
 func idleSample(state State, place custom.Place, us int64) *actorSample {
 	s := &actorSample{us: us, state: state, serving: true, self: 1, leader: 2, actors: map[string]engine.ActorInfo{}, acks: map[string]total{}}
+	s.voters = 3
 	s.stages = []stageSample{{Stage: Stage{ID: "x", Place: place.String(), State: stageUp}}}
 	kinds := "connection request commit final sync stage-x learner"
 	if state == Leader {
@@ -51,6 +52,11 @@ func (s *actorSample) write(n, before, own, second, third int64) {
 	s.quorum = total{n * (before + own + second + third - max(own, second, third) - min(own, second, third)), n}
 }
 
+func (s *actorSample) roundTrips(secondMs, thirdMs int64) {
+	s.leading.Learners[0].RoundTripUs = secondMs * 1000
+	s.leading.Learners[1].RoundTripUs = thirdMs * 1000
+}
+
 func TestBottleneck(t *testing.T) {
 	calls := func(s *actorSample, n, ms int64) {
 		s.stages[0].load = custom.Load{Calls: n, CallUs: n * ms * 1000, Waiting: 4}
@@ -84,6 +90,14 @@ func TestBottleneck(t *testing.T) {
 			"connection cpu The process was paused"},
 		{"slow followers", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(90, 0, 1, 50, 40) },
 			"learnerhandler-2 followers Writes wait for slow followers (servers 2, 3)"},
+		{"distant followers", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(70, 0, 1, 500, 62); s.roundTrips(70, 60) },
+			"learnerhandler-3 distance Writes wait 62 ms for a quorum, and the round trip to server 3 alone takes 60 ms."},
+		{"the near follower is slow", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(70, 0, 1, 500, 62); s.roundTrips(1, 60) },
+			"learnerhandler-2 followers"},
+		{"distant and slow followers", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(20, 0, 1, 200, 200); s.roundTrips(60, 60) },
+			"learnerhandler-2 followers"},
+		{"a member follows ZooKeeper", Follower, custom.BeforeRequest, func(_, s *actorSample) { s.leader = 0; s.writes = total{4e6, 80} },
+			"learner leader Writes wait 50 ms for the leader of ZooKeeper"},
 		{"silent followers", Leader, custom.BeforePrep, func(a, b *actorSample) { a.leading.Proposed, b.leading.Proposed = 4, 4 },
 			"learnerhandler-2 followers Writes wait for slow followers (servers 2, 3): server 2 has acknowledged no proposal"},
 		{"a leader without a lease", Leader, custom.BeforePrep, func(_, s *actorSample) { s.loseLease() },

@@ -229,6 +229,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	f.Release, f.Commit, f.Version, f.Build = env.Build.Version, env.Build.Commit, env.Build.Text, env.Build.Module
 	f.UptimeSeconds = int64(c.from.Uptime().Seconds())
 	f.MemoryBytes = memoryBytes()
+	f.Totals = c.totals()
 	f.LongestPauseMs = env.Runtime.Metrics.LongestPauseMs.Load()
 	f.FilesOpen, f.FilesAllowed = feature.OpenFiles()
 	tree := env.Tree()
@@ -251,6 +252,14 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	}
 	c.measured(f)
 	return f
+}
+
+func (c *Collector) totals() Totals {
+	rt := c.env.Runtime
+	t := Totals{StartedMs: rt.StartedMs, AtUs: rt.Clock.MonoUs(), Writes: rt.Metrics.Commits.Load()}
+	t.Fsyncs = totalOf(&rt.Metrics.FsyncTime).count
+	t.CPUUs, t.WrittenBytes = processUsage()
+	return t
 }
 
 // backup returns the state of the scheduled backups.

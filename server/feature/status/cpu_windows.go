@@ -1,3 +1,3 @@
 package status
 
-func cpuMicros() int64 { return 0 }
+func processUsage() (cpuUs, writtenBytes int64) { return 0, 0 }

@@ -88,6 +88,7 @@ type Facts struct {
 	PurgeOff   bool        `json:"purge_off,omitempty"` // it has autopurge.purgeInterval=0
 	TreeMemory *TreeMemory `json:"tree_memory"`
 
+	// Znodes and the next three are 0 while it serves no tree, regardless of the data on its disk.
 	Znodes              int64  `json:"znodes"`
 	DataBytes           int64  `json:"data_bytes"` // size of paths and data, as ZooKeeper counts it
 	Ephemerals          int64  `json:"ephemerals"`
@@ -97,6 +98,7 @@ type Facts struct {
 	OutstandingRequests int64  `json:"outstanding_requests"`
 
 	Load         Load          `json:"load"`
+	Totals       Totals        `json:"totals,omitzero"`
 	Disks        []Disk        `json:"disks"`
 	LogFull      bool          `json:"log_full"`     // the log's disk is full, so the server acknowledges no writes
 	MemoryBytes  int64         `json:"memory_bytes"` // memory held from the operating system
@@ -189,6 +191,17 @@ type Load struct {
 	Reads       Rate    `json:"reads"`
 	Writes      Rate    `json:"writes"`
 	Fsyncs      Rate    `json:"fsyncs"` // fsyncs of the transaction log
+}
+
+// Totals is a server's work since its start. Two readings with the same StartedMs give its usage in between.
+type Totals struct {
+	StartedMs int64 `json:"started_ms"` // Unix milliseconds
+	AtUs      int64 `json:"at_us"`      // the time of the reading, on the server's monotonic clock
+	Writes    int64 `json:"writes"`     // transactions that it has applied
+	Fsyncs    int64 `json:"fsyncs"`     // of the transaction log
+	// The operating system counts these two for the whole process. They are 0 if it does not.
+	CPUUs        int64 `json:"cpu_us"`
+	WrittenBytes int64 `json:"written_bytes"`
 }
 
 // Rate is the frequency and latency of an operation. The latencies are nil if there were no operations.

@@ -111,7 +111,8 @@ type totals struct{ us, errors, expiries, cpuUs int64 }
 
 func (c *Collector) readTotals() totals {
 	m := c.env.Runtime.Metrics
-	t := totals{us: c.env.Runtime.Clock.MonoUs(), expiries: m.SessionsEnded[messages.EndExpired].Load(), cpuUs: cpuMicros()}
+	t := totals{us: c.env.Runtime.Clock.MonoUs(), expiries: m.SessionsEnded[messages.EndExpired].Load()}
+	t.cpuUs, _ = processUsage()
 	for i := range m.Errors {
 		t.errors += m.Errors[i].Load()
 	}

@@ -107,7 +107,7 @@ func (c *command) withOthers(ctx context.Context, first *status.Actors) []*statu
 }
 
 // causeRanks orders the bottlenecks of different members. An effect ranks below its possible causes.
-var causeRanks = map[string]int{"limit": 1, "leader": 2, "cpu": 3, "followers": 4, "disk": 5, "stage": 5, "stuck": 5}
+var causeRanks = map[string]int{"limit": 1, "leader": 2, "distance": 3, "cpu": 4, "followers": 5, "disk": 6, "stage": 6, "stuck": 6}
 
 // ensembleBottleneck selects the member to show. If no client waits for any member's bottleneck, it also returns a line that says so.
 func ensembleBottleneck(all []*status.Actors) (shown *status.Actors, preface string) {

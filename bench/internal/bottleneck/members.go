@@ -1,0 +1,57 @@
+//go:build unix
+
+package bottleneck
+
+import (
+	"context"
+	"slices"
+
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/server/tool/adminport"
+)
+
+// member is a member in the response of /status. Its totals are zero if it has not responded, or if its release has none.
+type member struct {
+	ID          int
+	RoundTripMs float64 `json:"round_trip_ms"`
+	Facts       struct{ Totals totals }
+}
+
+type totals struct {
+	StartedMs    int64 `json:"started_ms"`
+	AtUS         int64 `json:"at_us"`
+	CPUUS        int64 `json:"cpu_us"`
+	Writes       int64 `json:"writes"`
+	Fsyncs       int64 `json:"fsyncs"`
+	WrittenBytes int64 `json:"written_bytes"`
+}
+
+// fetchMembers returns the members of a server's ensemble, or none if the request fails.
+func fetchMembers(ctx context.Context, port *adminport.Port) []member {
+	var status struct{ Members []member }
+	if getWithin(ctx, requestTimeout, port, "/status", nil, &status) != nil {
+		return nil
+	}
+	return status.Members
+}
+
+// addMembers adds the round trips, and each member's usage between two readings. It omits the usage of a member that has restarted, or
+// whose statistics an operator has reset.
+func (d *diagnoses) addMembers(before, after []member) {
+	d.roundTripsUS = map[int]float64{}
+	for _, m := range after {
+		d.roundTripsUS[m.ID] = 1000 * m.RoundTripMs
+		i := slices.IndexFunc(before, func(earlier member) bool { return earlier.ID == m.ID })
+		if i < 0 {
+			continue
+		}
+		from := before[i].Facts.Totals
+		to := m.Facts.Totals
+		if to.StartedMs == from.StartedMs && to.AtUS > from.AtUS && to.Writes >= from.Writes && to.Fsyncs >= from.Fsyncs {
+			d.usage = append(d.usage, load.MemberUsage{
+				ID: m.ID, Seconds: float64(to.AtUS-from.AtUS) / 1e6, CPUSeconds: float64(to.CPUUS-from.CPUUS) / 1e6,
+				Writes: to.Writes - from.Writes, Fsyncs: to.Fsyncs - from.Fsyncs, WrittenBytes: to.WrittenBytes - from.WrittenBytes,
+			})
+		}
+	}
+}
