@@ -4,6 +4,8 @@ import (
 	"math"
 	"runtime/debug"
 	"runtime/metrics"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +19,9 @@ import (
 // and alerts work. The set of metrics depends on the server's role, so Describe announces none of them.
 type zooKeeperCollector struct{ env *words.Environment }
 
+// counterSuffix is what ZooKeeper 3.10 appends to the names of counters. They are exported under both names.
+const counterSuffix = "_total"
+
 // Describe implements prometheus.Collector.
 func (c *zooKeeperCollector) Describe(chan<- *prometheus.Desc) {}
 
@@ -28,6 +33,10 @@ func (c *zooKeeperCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	for _, m := range list {
 		ch <- zooKeeperMetric(m)
+		if m.Counter && !strings.HasSuffix(m.Name, counterSuffix) {
+			m.Name += counterSuffix
+			ch <- zooKeeperMetric(m)
+		}
 	}
 }
 
@@ -68,18 +77,25 @@ func beginPeriods(m *engine.Metrics) (stop func()) {
 type jvmCollector struct{}
 
 var (
-	jvmUsed      = prometheus.NewDesc("jvm_memory_bytes_used", "Memory in use, by area (heap or nonheap).", []string{"area"}, nil)
-	jvmCommitted = prometheus.NewDesc("jvm_memory_bytes_committed", "Memory in use or retained by the process for reuse, by "+
-		"area.", []string{"area"}, nil)
-	jvmMax  = prometheus.NewDesc("jvm_memory_bytes_max", "The soft memory limit (GOMEMLIMIT), if one is set.", []string{"area"}, nil)
-	jvmPool = prometheus.NewDesc("jvm_memory_pool_bytes_used", "Memory in use, by purpose.", []string{"pool"}, nil)
-	threads = prometheus.NewDesc("jvm_threads_current", "Operating system threads.", nil, nil)
-	garbage = prometheus.NewDesc("jvm_gc_collection_seconds", "Stop-the-world pauses of the garbage collector.", []string{"gc"}, nil)
+	jvmUsed      = memoryDescs("jvm_memory", "used", "Memory in use, by area (heap or nonheap).", "area")
+	jvmCommitted = memoryDescs("jvm_memory", "committed", "Memory in use or retained by the process for reuse, by area.", "area")
+	jvmMax       = memoryDescs("jvm_memory", "max", "The soft memory limit (GOMEMLIMIT), if one is set.", "area")
+	jvmPool      = memoryDescs("jvm_memory_pool", "used", "Memory in use, by purpose.", "pool")
+	threads      = prometheus.NewDesc("jvm_threads_current", "Operating system threads.", nil, nil)
+	garbage      = prometheus.NewDesc("jvm_gc_collection_seconds", "Stop-the-world pauses of the garbage collector.", []string{"gc"}, nil)
 )
+
+// memoryDescs describes a gauge under the names of ZooKeeper 3.9 and 3.10.
+func memoryDescs(subject, kind, help, label string) []*prometheus.Desc {
+	return []*prometheus.Desc{
+		prometheus.NewDesc(subject+"_bytes_"+kind, help, []string{label}, nil),
+		prometheus.NewDesc(subject+"_"+kind+"_bytes", help, []string{label}, nil),
+	}
+}
 
 // Describe implements prometheus.Collector.
 func (jvmCollector) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{jvmUsed, jvmCommitted, jvmMax, jvmPool, threads, garbage} {
+	for _, d := range slices.Concat(jvmUsed, jvmCommitted, jvmMax, jvmPool, []*prometheus.Desc{threads, garbage}) {
 		ch <- d
 	}
 }
@@ -96,8 +112,10 @@ var jvmPools = []struct{ name, sample string }{
 
 // Collect implements prometheus.Collector.
 func (jvmCollector) Collect(ch chan<- prometheus.Metric) {
-	gauge := func(desc *prometheus.Desc, value float64, labels ...string) {
-		ch <- series(desc, prometheus.GaugeValue, value, labels...)
+	gauge := func(descs []*prometheus.Desc, value float64, label string) {
+		for _, desc := range descs {
+			ch <- series(desc, prometheus.GaugeValue, value, label)
+		}
 	}
 	samples := []metrics.Sample{
 		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/memory/classes/heap/free:bytes"},
@@ -125,7 +143,7 @@ func (jvmCollector) Collect(ch chan<- prometheus.Metric) {
 	for i, p := range jvmPools {
 		gauge(jvmPool, at(pools+i), p.name)
 	}
-	gauge(threads, at(3))
+	ch <- series(threads, prometheus.GaugeValue, at(3))
 	var stats debug.GCStats
 	debug.ReadGCStats(&stats)
 	ch <- summarySeries(garbage, uint64(stats.NumGC), stats.PauseTotal.Seconds(), nil, "go")

@@ -56,6 +56,12 @@ func metricsPage(t *testing.T, servers []*admin.Server) string {
 	all, rows := allMetrics(t, servers, sections), make([][][]string, len(sections))
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		m, section := all[name], 0
+		if short, ok := strings.CutSuffix(name, "_total"); ok && m.help == name && all[short].kind == "counter" {
+			continue // the introduction describes ZooKeeper 3.10's names
+		}
+		if strings.HasPrefix(name, "go_memstats_") {
+			continue // the introduction names these internals of the runtime
+		}
 		for i, s := range sections {
 			if s.Notes[name] != "" || s.Match != "" && regexp.MustCompile(s.Match).MatchString(name) {
 				section = i

@@ -65,7 +65,8 @@
 - title: ZooKeeper's metrics
   intro: |
     The following metrics have ZooKeeper's names and units, so times are in milliseconds. They are absent while the server is not
-    serving. Those without an equivalent in Troupe are [omitted](differences.md#omitted-metrics).
+    serving. Those without an equivalent in Troupe are [omitted](differences.md#omitted-metrics). Each counter also appears with the
+    suffix `_total`, as in ZooKeeper 3.10.
 
     `/commands/mntr` has the same values, and the four-letter word `mntr` prefixes them with `zk_`. There, a summary has the prefixes
     `avg_`, `min_`, `max_`, `cnt_` and `sum_`, and some also `p50_`, `p95_`, `p99_` and `p999_`. The label `key` becomes part of the name.
@@ -274,9 +275,11 @@
   notes:
     jvm_memory_bytes_max: By default, the server [sets it](deployment.md#sizing).
     jvm_pause_time_ms: Time for which the process did not run, measured four times per second.
-  types: {jvm_memory_bytes_max: gauge}
+  types: {jvm_memory_bytes_max: gauge, jvm_memory_max_bytes: gauge}
 
 - title: Process and Go runtime
-  intro: These are the standard metrics of Prometheus's Go library on Linux. Other systems lack some of the `process_*` metrics.
+  intro: |
+    These are the standard metrics of Prometheus's Go library on Linux, which also exports `go_memstats_*`. Other systems lack some of
+    the `process_*` metrics.
   match: ^(go|process|promhttp)_
   types: {process_network_receive_bytes_total: counter, process_network_transmit_bytes_total: counter}

@@ -102,6 +102,7 @@ func TestMetricsPort(t *testing.T) {
 	for _, part := range []string{
 		"# HELP troupe_znodes ", "# TYPE troupe_fsync_seconds summary", "troupe_watches_fired_count{event=\"created\"} 0",
 		"troupe_build_info{", "troupe_disk_free_bytes ", "troupe_watches 0", "go_goroutines ",
+		"\nunrecoverable_error_count 0\n", "\nunrecoverable_error_count_total 0\n", "\njvm_memory_used_bytes{",
 		"\nznode_count 5\n", "\nfsynctime{quantile=\"0.5\"} ", "\nfsynctime_sum ", "\nreadlatency{quantile=\"0.9\"} ",
 		"# TYPE connection_request_count counter", "\navg_latency ",
 	} {
