@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto/tls"
 	"maps"
 	"path/filepath"
 	"testing"
@@ -52,5 +53,19 @@ func TestInvalidMigrationFlags(t *testing.T) {
 		"--finish-migration --open-root": "accepts only", "--finish-migration --add": "accepts only", "a --finish-migration": "arg",
 	} {
 		provisionIn(t, cmdtest.MemoryDir(t), "init --out DIR "+args, 2, problem)
+	}
+}
+
+func TestMigrationCertificatesHaveTheHostsAddresses(t *testing.T) {
+	for flags, want := range map[string]bool{"": false, " --follow-zookeeper zk1": true} {
+		dir := cmdtest.MemoryDir(t)
+		runCert(t, dir, "init localhost"+flags)
+		pair, err := tls.LoadX509KeyPair(filepath.Join(dir, "localhost", "member.pem"), filepath.Join(dir, "localhost", "member.pem"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := pair.Leaf.VerifyHostname("127.0.0.1"); (err == nil) != want {
+			t.Errorf("init%s: the certificate has the addresses %v", flags, pair.Leaf.IPAddresses)
+		}
 	}
 }

@@ -103,7 +103,7 @@ func (b *batch) addHosts(c *hostChange, s *settings, existing []*hostConfig, iss
 		for _, a := range c.assignments {
 			config.set(a.key, a.value)
 		}
-		keyStore, err := issuer.issue(memberSubject(h, c.aliases...), c.days, now)
+		keyStore, err := issuer.issue(memberSubject(h, append(s.migrationAliases(h), c.aliases...)...), c.days, now)
 		if err != nil {
 			return err
 		}

@@ -2,12 +2,14 @@ package provision
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -38,6 +40,24 @@ func (s *settings) checkZooKeeper(hosts []host) error {
 		}
 	}
 	return nil
+}
+
+// lookupTimeout limits the DNS lookup of one host.
+const lookupTimeout = 3 * time.Second
+
+// migrationAliases returns the IP addresses of a host that follows ZooKeeper. With sslQuorum, ZooKeeper 3.10 looks for the address of a
+// connecting member in its certificate, and not for its name.
+func (s *settings) migrationAliases(h host) (aliases []host) {
+	if _, isIP := h.ip(); isIP || !s.following() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", string(h)) // printMigration has the remedy
+	for _, address := range addresses {
+		aliases = append(aliases, host(address.Unmap().WithZone("").String()))
+	}
+	return aliases
 }
 
 // startMigration gives a generated configuration the first form.
@@ -125,4 +145,6 @@ func (i *initCommand) printMigration(out io.Writer) {
 	fmt.Fprintf(out, "\nThe members follow ZooKeeper, and accept clients without TLS or a login on port %d. Before you start them, copy\n"+
 		"ZooKeeper's tickTime, limits and logins into each zoo.cfg. The further steps are in troupe help migration. The last one is:\n\n"+
 		"  troupe init --finish-migration --out %s\n", i.settings.PlaintextPort, text.ShellWord(i.out))
+	fmt.Fprintf(out, "\nWith sslQuorum, ZooKeeper 3.10 needs each member's IP address in its certificate. The certificates have those that\n"+
+		"the names resolve to here. To add another: troupe cert renew HOST --alias IP --dir %s\n", text.ShellWord(i.out))
 }
