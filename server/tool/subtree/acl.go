@@ -13,6 +13,7 @@ import (
 // ACLOptions configure SetACL.
 type ACLOptions struct {
 	Version int32 // expected ACL version of each node; -1 matches any
+	SkipTop bool  // set only the ACLs of the descendants
 	// Changed is called for each node whose ACL was set. It may be nil.
 	Changed func(path string, stat messages.Stat)
 	// Left is called with the reason for each node whose ACL was not set. It may be nil.
@@ -64,6 +65,9 @@ func CompareACL(ctx context.Context, p Place, acl []messages.ACL, each func(path
 func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.ACL, o ACLOptions) (changed int64, err error) {
 	w := Writer{c: c}
 	for i, path := range r.paths {
+		if o.SkipTop && path == r.Path {
+			continue
+		}
 		s := &write{path: path, op: messages.OpSetACL, record: &jute.SetACLRequest{Path: c.ServerPath(path), ACL: acl, Version: o.Version}}
 		var stat messages.Stat // filled in by s.settled if the reply was lost
 		s.settled = func(ctx context.Context) bool {

@@ -20,6 +20,9 @@ type guarded struct {
 // Append implements client.Record.
 func (g *guarded) Append(dst []byte) []byte { return g.guard.Append(g.record.Append(dst)) }
 
+// Guarded appends a guard to a request whose version is jute.GuardedVersion.
+func Guarded(r client.Record, g jute.Guard) client.Record { return &guarded{r, g} }
+
 func guardOf(n *Node) jute.Guard {
 	return jute.Guard{Czxid: n.Czxid, Version: n.Version, Aversion: n.Aversion, Creates: int32(n.Creates & math.MaxInt32)}
 }

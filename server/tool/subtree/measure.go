@@ -31,12 +31,21 @@ func Measure(ctx context.Context, p Place) (*Measured, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Measured{Path: p.Path, Nodes: u.Total.Nodes, Bytes: u.Total.Bytes, Holders: []Holder{}}
+	m := &Measured{Path: p.Path, Nodes: u.Total.Nodes, Bytes: u.Total.Bytes}
+	return m, m.walk(ctx, p.Client, client.WalkOptions{Find: client.Find{Ephemeral: true}, Progress: p.Progress}, func(*client.Walked) {})
+}
+
+// walk calls each for the nodes that o selects, and counts the ephemeral ones.
+func (m *Measured) walk(ctx context.Context, c *client.Client, o client.WalkOptions, each func(*client.Walked)) error {
+	m.Holders = []Holder{}
 	owners := map[int64]*Holder{}
-	o := client.WalkOptions{Find: client.Find{Ephemeral: true}, Progress: p.Progress}
-	err = p.Client.Walk(ctx, p.Path, o, func(n *client.Walked) error {
-		m.Ephemerals++
+	err := c.Walk(ctx, m.Path, o, func(n *client.Walked) error {
+		each(n)
 		id := n.Stat.EphemeralOwner
+		if id == 0 {
+			return nil
+		}
+		m.Ephemerals++
 		if owners[id] == nil {
 			owners[id] = &Holder{Session: messages.SessionID(id).String(), Example: n.Path}
 		}
@@ -49,5 +58,5 @@ func Measure(ctx context.Context, p Place) (*Measured, error) {
 	slices.SortFunc(m.Holders, func(a, b Holder) int {
 		return cmp.Or(cmp.Compare(b.Ephemerals, a.Ephemerals), cmp.Compare(a.Session, b.Session))
 	})
-	return m, err
+	return err
 }

@@ -58,7 +58,7 @@ var ErrDiffers = errors.New("the copy does not match the current source")
 // errCopyChanged reports a node that is unchanged, but whose copy has another value.
 var errCopyChanged = errors.New("its copy has another value, which a stage or another client has written")
 
-// Deletion is the progress of DeleteCopied.
+// Deletion is the progress of DeleteCopied and DeleteCounted.
 type Deletion struct {
 	Nodes   int64 // total number of nodes
 	Deleted int64
@@ -67,7 +67,7 @@ type Deletion struct {
 // ErrConsumed reports a node that was deleted at the source after it was copied, so that it now exists only in the copy.
 var ErrConsumed = errors.New("another client deleted it after it was copied, and the copy still has it")
 
-// original is a source node that has been copied.
+// original is a node that is about to be deleted.
 type original struct {
 	path  string
 	guard jute.Guard
@@ -92,7 +92,7 @@ func (p *Plan) DeleteMoved(
 	return r.run(ctx, p.to)
 }
 
-// remover deletes a subtree that has been copied.
+// remover deletes a subtree that has been copied or counted.
 type remover struct {
 	from     Place
 	copied   map[string]jute.Guard // if nil, only data and ACLs are compared
@@ -112,6 +112,11 @@ func (r *remover) run(ctx context.Context, to Source) (Deletion, error) {
 	if err != nil {
 		return r.result, err
 	}
+	return r.delete(ctx, nodes, guards)
+}
+
+// delete deletes the nodes, which are listed parents first, if they match their guards.
+func (r *remover) delete(ctx context.Context, nodes []original, guards bool) (_ Deletion, err error) {
 	r.result.Nodes = int64(len(nodes))
 	w := Writer{c: r.from.Client}
 	for _, n := range slices.Backward(nodes) {
