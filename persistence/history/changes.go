@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -65,8 +66,10 @@ type Changes struct {
 
 // Query selects the changes to list.
 type Query struct {
-	Path    string
-	Below   bool          // include descendants of the path
+	Path  string
+	Below bool // include descendants of the path
+	// Deleted selects only the latest deletion of each child. It omits the children that were restored, or deleted with their session.
+	Deleted bool
 	Limit   int           // maximum number of changes; the newest are kept
 	SinceMs int64         // only changes made at or after this time, in Unix milliseconds
 	Since   messages.Zxid // only changes with this zxid or a later one
@@ -82,6 +85,7 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 		return nil, err
 	}
 	defer r.release()
+	q.Below = q.Below || q.Deleted
 	l := &lister{Query: q, reader: r, found: []Change{}, sweepable: map[string]messages.Owner{}, notes: r.unavailable}
 	node, original := r.present(q.Path)
 	if original {
@@ -99,6 +103,7 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 	if err != nil {
 		return nil, err
 	}
+	l.dropSuperseded()
 	slices.SortStableFunc(l.found, func(a, b Change) int { return cmp.Compare(b.Zxid, a.Zxid) })
 	more, uncertain := l.more || len(l.found) > q.Limit, false
 	if !more && l.start != 0 && (!original || node.Czxid <= l.start) {
@@ -138,6 +143,8 @@ func (l *lister) findStart(node *messages.Stat) (omit map[messages.Zxid]txn) {
 	}
 	omit = map[messages.Zxid]txn{}
 	changes, end := 0, l.Upto
+	// The limit of Query.Deleted counts each name once.
+	deleted := map[string]bool{}
 	unchanged := l.starts[len(l.startsBefore(max(node.Mzxid, l.line.Current().Start))):] // an ACL change or a restore can keep the mzxid
 	if !l.Below && node.Mzxid != 0 && node.Aversion == 0 && len(unchanged) > 0 {
 		end = max(unchanged[0], l.start)
@@ -150,8 +157,12 @@ func (l *lister) findStart(node *messages.Stat) (omit map[messages.Zxid]txn) {
 		before, last, unbroken := changes, txn{TxnHeader: messages.TxnHeader{Zxid: upto}}, true
 		_, err := l.visit(visitor{after: after, upto: upto, gap: func(gap) { unbroken = false }, txn: func(t *txn) error {
 			eachChange(t, func(c Change, _ []byte) {
-				if l.matches(c.Path) {
-					changes++
+				if !l.matches(c.Path) || !l.selects(&c) {
+					return
+				}
+				changes++
+				if l.Deleted && len(deleted) < l.Limit {
+					deleted[strings.Clone(c.Path)] = true
 				}
 			})
 			last.Zxid, last.Seen = t.Zxid, t.Seen
@@ -160,7 +171,7 @@ func (l *lister) findStart(node *messages.Stat) (omit map[messages.Zxid]txn) {
 		if changes == before && unbroken && err == nil { // the caller reads the range again, and reports the error
 			omit[after] = last
 		}
-		if changes >= l.Limit {
+		if changes >= l.Limit && (!l.Deleted || len(deleted) == l.Limit) {
 			l.start = after
 		}
 	}
@@ -171,7 +182,27 @@ func (l *lister) findStart(node *messages.Stat) (omit map[messages.Zxid]txn) {
 }
 
 func (l *lister) matches(path string) bool {
+	if l.Deleted {
+		return path != l.Path && messages.ParentPath(path) == l.Path
+	}
 	return path == l.Path || (l.Below && messages.HasPathPrefix(path, l.Path))
+}
+
+// selects reports whether the query needs a change of a matching node. Query.Deleted needs restores only for dropSuperseded.
+func (l *lister) selects(c *Change) bool {
+	return !l.Deleted || (c.Change == Deleted && !c.SessionEnded) || (c.Change == Created && c.PutBack)
+}
+
+// dropSuperseded removes the changes that Query.Deleted omits because of a later one. It needs the changes of each node in their order.
+func (l *lister) dropSuperseded() {
+	if !l.Deleted {
+		return
+	}
+	latest := map[string]messages.Zxid{}
+	for i := range l.found {
+		latest[l.found[i].Path] = l.found[i].Zxid
+	}
+	l.found = slices.DeleteFunc(l.found, func(c Change) bool { return c.Change != Deleted || c.Zxid != latest[c.Path] })
 }
 
 func (l *lister) txn(t *txn) error {
@@ -207,13 +238,20 @@ func (l *lister) noteGap(g gap) {
 
 // add records a change if it matches the query.
 func (l *lister) add(c Change, data []byte) {
+	if !l.selects(&c) {
+		return
+	}
 	if c.Zxid < l.Since || c.TimeMs != 0 && c.TimeMs < l.SinceMs {
 		l.more = true
 		return
 	}
 	c.complete(data)
 	l.found = append(l.found, c)
-	if len(l.found) >= 2*l.Limit {
+	if len(l.found) < 2*l.Limit {
+		return
+	}
+	l.dropSuperseded()
+	if len(l.found) > l.Limit {
 		slices.SortStableFunc(l.found, func(a, b Change) int { return cmp.Compare(a.Zxid, b.Zxid) })
 		l.found = append(l.found[:0], l.found[len(l.found)-l.Limit:]...)
 		l.more = true

@@ -21,6 +21,38 @@ type Subtree struct {
 	// The time and session of the deletion. Both are zero if a transaction was requested.
 	TimeMs  int64
 	Session messages.SessionID
+
+	intact messages.Zxid // the last transaction before the deletion started, or At
+}
+
+// Listing is one page of the nodes of a Subtree.
+type Listing struct {
+	Path    string `json:"path"`
+	Zxid    string `json:"zxid"`    // of the deletion
+	TimeMs  int64  `json:"time_ms"` // of the deletion
+	Session string `json:"session,omitempty"`
+	Total   int    `json:"total"` // nodes on all pages
+	// Nodes lists parents first, and siblings by name. Each entry describes a node's last value, and has a zxid at which Value finds it.
+	Nodes []Change `json:"nodes"`
+}
+
+// List returns up to limit nodes, after skipping some.
+func (s *Subtree) List(skip, limit int) *Listing {
+	l := &Listing{Path: s.Path, Zxid: s.At.String(), TimeMs: s.TimeMs, Nodes: []Change{}}
+	if s.Session != 0 {
+		l.Session = s.Session.String()
+	}
+	top, _ := s.Tree.LookupString(s.Path)
+	for path, n := range top.Sorted {
+		if l.Total >= skip && len(l.Nodes) < limit {
+			stat := n.Stat()
+			c := Change{Zxid: max(stat.Mzxid, s.intact), TimeMs: stat.Mtime, Path: path, Change: Deleted, Version: stat.Version}
+			c.complete(messages.WithoutSecrets(path, n.Data()))
+			l.Nodes = append(l.Nodes, c)
+		}
+		l.Total++
+	}
+	return l
 }
 
 // ErrNotDeleted indicates that no deletion of the node was found.
@@ -55,7 +87,11 @@ func (r *reader) subtree(path string, d *run) (*Subtree, error) {
 	if _, ok := state.Tree.LookupString(path); !ok {
 		return nil, fmt.Errorf("%w: %s at %v, according to the files that this server still has", ErrNoValue, path, d.last)
 	}
-	return &Subtree{Path: path, At: d.last, Tree: state.Tree, TimeMs: d.timeMs, Session: d.session}, nil
+	intact := d.last
+	if d.first != 0 {
+		intact = d.first - 1
+	}
+	return &Subtree{Path: path, At: d.last, Tree: state.Tree, TimeMs: d.timeMs, Session: d.session, intact: intact}, nil
 }
 
 // run is an unbroken sequence of deletes below a path by one session.

@@ -185,3 +185,56 @@ func TestSweepAfterAnInterruptedUndeleteIsIgnored(t *testing.T) {
 	k.do(0, messages.OpDeleteContainer, &messages.DeleteTxn{Path: "/app"})
 	k.expect("after a create", k.find("/app", 0), "/app")
 }
+
+// TestDeletedChildren checks that neither other changes nor repeated deletions of one name count against the limit.
+func TestDeletedChildren(t *testing.T) {
+	k := newKit(t)
+	for _, path := range []string{"/app", "/app/old", "/app/old/x", "/app/back"} {
+		k.create(ann, path, "")
+	}
+	k.ephemeral(bob, "/app/lock")
+	k.delete(ann, "/app/old/x", "/app/old", "/app/back")
+	k.do(ann, messages.OpPut, &messages.CreateTxn{Path: "/app/back", ParentCreates: 4})
+	k.do(bob, messages.OpCloseSession, &messages.CloseSessionTxn{Paths: []string{"/app/lock"}})
+	for range 10 {
+		k.snapshot()
+		k.create(ann, "/app/busy", "")
+		k.delete(ann, "/app/busy")
+	}
+	for limit, want := range map[int][]string{1: {"/app/busy"}, 3: {"/app/busy", "/app/old"}} {
+		got, err := history.Read(t.Context(), k.source(), history.Query{Path: "/app", Deleted: true, Limit: limit})
+		disktest.Must(t, err)
+		var paths []string
+		for _, c := range got.Changes {
+			paths = append(paths, c.Path)
+		}
+		k.expect(fmt.Sprint("limit ", limit), paths, want...)
+		if limit == 1 && !got.More {
+			t.Error("the list does not indicate older deletions")
+		}
+	}
+}
+
+// TestListedNodesHaveTheirValues includes a value that was written during the deletion.
+func TestListedNodesHaveTheirValues(t *testing.T) {
+	k := newKit(t)
+	for _, path := range []string{"/app", "/app/a", "/app/b"} {
+		k.create(ann, path, path)
+	}
+	k.snapshot()
+	k.delete(ann, "/app/a")
+	k.set(bob, "/app/b", "late")
+	k.delete(ann, "/app/b", "/app")
+	found, err := history.Find(t.Context(), k.source(), "/app", 0)
+	disktest.Must(t, err)
+	var values []string
+	for _, n := range found.List(1, 5).Nodes {
+		data, err := history.Value(t.Context(), k.source(), n.Path, n.Zxid)
+		disktest.Must(t, err)
+		values = append(values, string(data))
+	}
+	k.expect("values", values, "/app/a", "late")
+	if l := found.List(0, 1); len(l.Nodes) != 1 || l.Total != 3 {
+		t.Errorf("the first page is %+v", l)
+	}
+}

@@ -48,6 +48,9 @@ func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 // addNodes adds the nodes of a snapshot that the log does not explain, and reports whether the snapshot has the queried node. The records
 // have no paths, so these are determined afterward, and only for the changes that remain in the list.
 func (l *lister) addNodes(f lineage.Base, first bool) (present bool, err error) {
+	if l.Deleted {
+		return false, nil
+	}
 	selection, err := l.selectIn(f, l.Path)
 	if err != nil {
 		return false, err

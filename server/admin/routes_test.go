@@ -79,7 +79,7 @@ func classes() map[string]class {
 	add(dataClass, "", "GET /users", "POST /users", "POST /users/subtrees")
 	add(feedClass, "", "/feed")
 	add(dataClass, "POST ", "/restore", "/restore/subtree", "/undelete")
-	add(dataClass, "GET ", "/history", "/history/value", "/backup")
+	add(dataClass, "GET ", "/history", "/history/value", "/history/deleted", "/backup")
 	add(snapshotClass, "/commands/", "snapshot", "restore")
 	return all
 }

@@ -183,12 +183,16 @@
       parameters:
         path: the node (required)
         all: include its descendants
+        deleted: only deleted children
         limit: the number of changes, by default 50 and at most 10,000
         since: start at this zxid
         since_ms: start at this time (Unix milliseconds, or with a zone)
     GET /history/value:
       help: The raw data that a node had immediately after a transaction.
       parameters: {path: the node (required), zxid: the transaction (required)}
+    GET /history/deleted:
+      help: Up to 1,000 nodes of a deleted subtree.
+      parameters: {path: the subtree (required), skip: the offset}
     POST /undelete:
       help: Restores a deleted subtree, and streams its progress as JSON lines.
       parameters:
@@ -238,8 +242,8 @@
 - title: Web console
   intro: |
     These routes serve the [console](console.md), and exist unless `console.enabled=false`. Routes for nodes use the caller's own
-    session, so ACLs apply, and those with the method POST take a JSON body. Changes require `console.write=true`. A browser may load
-    the pages and their files before it logs in.
+    session, so ACLs apply, and those with the method POST take a JSON body. Operations on subtrees stream JSON lines. Changes
+    require `console.write=true`. A browser may load the pages before it logs in.
   routes:
     GET /: {help: The console's first page.}
     GET /console/{page}: {help: Another page of the console.}
@@ -247,13 +251,13 @@
     GET /console/manual/{picture}: {help: A screenshot of the manual.}
     GET /console/api/manual: {help: All pages of the manual.}
     GET /console/api/settings: {help: "Each configuration key with its description and value, without secrets."}
-    POST /console/api/login: {help: Exchanges the credentials of HTTP basic authentication for a cookie.}
+    POST /console/api/login: {help: Exchanges basic credentials for a cookie.}
     POST /console/api/logout: {help: Ends the login and deletes its cookie.}
     GET /console/api/me: {help: "The caller's identities, the server's id and version, and the console's settings."}
     GET /console/api/overview: {help: "The status report for the first page, cached for one second."}
-    GET /console/api/charts: {help: The data of the charts.}
+    GET /console/api/charts: {help: The charts' data.}
     GET /console/api/actors: {help: "Like `GET /actors`.", parameters: {member: "the id of the member, by default this server"}}
-    GET /console/api/member/access: {help: The operations on members that the caller may use.}
+    GET /console/api/member/access: {help: The caller's permitted operations on members.}
     GET /console/api/member/writes: {help: A member's slowest writes., parameters: {id: the member}}
     GET /console/api/member/warnings: {help: A member's recent warnings., parameters: {id: the member}}
     POST /console/api/member/transfer:
@@ -275,7 +279,7 @@
         before: end before this name
         at: return the page that contains this name
         limit: the size of the page
-    GET /console/api/nearest: {help: "The node if it exists, otherwise its nearest existing ancestor.", parameters: {path: the node}}
+    GET /console/api/nearest: {help: "The node, or its nearest existing ancestor.", parameters: {path: the node}}
     GET /console/api/find:
       help: Searches a subtree, and streams the matches as JSON lines.
       parameters:
@@ -291,13 +295,17 @@
     GET /console/api/node: {help: "A node's value, Stat and ACL.", parameters: {path: the node, whole: do not truncate a long value}}
     GET /console/api/node/wait:
       help: Responds when a node changes, or after a timeout.
-      parameters: {path: the node, mzxid: "its known mzxid, which you omit to wait for its creation"}
-    GET /console/api/node/below: {help: "Measures a subtree, and streams its progress as JSON lines.", parameters: {path: the subtree}}
+      parameters:
+        path: the node
+        mzxid: its known mzxid, omitted to await its creation
+        pzxid: its known pzxid
+        aversion: its known aversion
+    GET /console/api/node/below: {help: "Measures a subtree.", parameters: {path: the subtree}}
     POST /console/api/node/create: {help: Creates a node.}
     POST /console/api/node/set: {help: Sets a node's value.}
-    POST /console/api/node/delete: {help: "Deletes a node or a subtree, and streams its progress as JSON lines."}
-    POST /console/api/node/acl: {help: "Sets the ACL of a node or a subtree, and streams its progress as JSON lines."}
-    POST /console/api/node/acl/preview: {help: Reports the effect of an ACL change without making it.}
+    POST /console/api/node/delete: {help: "Deletes a node or a subtree."}
+    POST /console/api/node/acl: {help: "Sets the ACL of a node or a subtree."}
+    POST /console/api/node/acl/preview: {help: Previews an ACL change.}
     POST /console/api/check: {help: "Compares two texts, and reports where the new one is invalid in the format of the old one."}
 
 # The profiling port is no part of the admin server. The test finds its patterns in the source.

@@ -27,6 +27,7 @@ const (
 	auditTimeout        = 20 * time.Second      // timeout for the members to search their audit logs
 	cancelDelay         = 50 * time.Millisecond // lets the calls that are no longer needed finish connecting
 	defaultHistoryLimit = 50                    // number of changes, unless the caller sets a limit
+	deletedPageSize     = 1000                  // nodes in one response of getDeleted
 )
 
 // GetHistory returns the newest changes to a node.
@@ -35,7 +36,8 @@ var GetHistory = adminport.Endpoint[HistoryRequest, *history.Changes]{Pattern: "
 // HistoryRequest is the request of GetHistory.
 type HistoryRequest struct {
 	Path      string        `param:"path"`
-	All       bool          `param:"all" empty:"true"` // include the descendants
+	All       bool          `param:"all" empty:"true"`     // include the descendants
+	Deleted   bool          `param:"deleted" empty:"true"` // list only the deleted children
 	Limit     *int          `param:"limit" empty:""`
 	SinceTime time.Time     `param:"since_ms" empty:""`
 	Since     messages.Zxid `param:"since" empty:""`
@@ -49,6 +51,14 @@ type valueRequest struct {
 	Zxid messages.Zxid `param:"zxid"`
 }
 
+// getDeleted lists the nodes that an undelete would restore.
+var getDeleted = adminport.Endpoint[deletedRequest, *history.Listing]{Pattern: "GET /history/deleted", JSONErrors: true}
+
+type deletedRequest struct {
+	Path string `param:"path"`
+	Skip int    `param:"skip"`
+}
+
 func checkPath(name, path string) error {
 	if messages.ValidPath(path) {
 		return nil
@@ -57,7 +67,7 @@ func checkPath(name, path string) error {
 }
 
 func (q HistoryRequest) query() (history.Query, error) {
-	query := history.Query{Path: q.Path, Below: q.All, Limit: *cmp.Or(q.Limit, new(defaultHistoryLimit)), Since: q.Since}
+	query := history.Query{Path: q.Path, Below: q.All, Deleted: q.Deleted, Limit: *cmp.Or(q.Limit, new(defaultHistoryLimit)), Since: q.Since}
 	if !q.SinceTime.IsZero() {
 		query.SinceMs = q.SinceTime.UnixMilli()
 	}
@@ -119,6 +129,21 @@ func (s *Service) value(c *feature.Call, q valueRequest) error {
 		_, _ = c.Writer.Write(data)
 	}
 	return err
+}
+
+func (s *Service) deleted(c *feature.Call, q deletedRequest) (*history.Listing, error) {
+	if err := checkPath("path", q.Path); err != nil {
+		return nil, err
+	}
+	from, err := s.openHistory(c, s.backups.HistorySlots)
+	if err != nil {
+		return nil, err
+	}
+	found, err := history.Find(c.Context(), from, q.Path, 0)
+	if err != nil {
+		return nil, BuildError(http.StatusNotFound, err)
+	}
+	return found.List(q.Skip, deletedPageSize), nil
 }
 
 // nameUsers adds the user and address of each change's session.

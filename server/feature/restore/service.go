@@ -92,6 +92,7 @@ func (s *Service) Start() feature.Parts {
 		env.Handle(getState, feature.Rule{Need: access.Viewer}, s.state),
 		reads(env.Handle(GetHistory, feature.DataRule, s.history)),
 		reads(env.HandleRaw(getValue, feature.DataRule, s.value)),
+		reads(env.Handle(getDeleted, feature.DataRule, s.deleted)),
 		replaces(env.HandleRaw(ReplaceAll, feature.DataRule, s.replaceAll)),
 		replaces(env.HandleStream(ReplaceSubtree, feature.DataRule, s.replaceSubtree)),
 		replaces(env.HandleStream(PutBack, feature.DataRule, s.undelete)),
