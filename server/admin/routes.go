@@ -22,7 +22,7 @@ func (a *Server) routes() []feature.Route {
 		{Pattern: "/healthz", Need: access.Nobody, Handler: commands.health},
 	}
 	if a.env.Config.Console.Enabled {
-		own = append(own, feature.Route{Pattern: "POST /console/api/login", Need: access.Viewer, SameOrigin: true, Handler: a.authorizer.LogIn},
+		own = append(own, feature.Route{Pattern: access.LoginPattern, Need: access.Viewer, SameOrigin: true, Handler: a.authorizer.LogIn},
 			feature.Route{Pattern: "POST /console/api/logout", Need: access.Nobody, SameOrigin: true, Handler: a.authorizer.LogOut})
 	}
 	if a.env.Config.Admin.Metrics {

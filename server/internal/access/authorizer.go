@@ -69,6 +69,11 @@ func (z *Authorizer) Authorize(r *http.Request, rule Rule) (*http.Request, *Reje
 	if rule.Need != Nobody { // probes must stay cheap, and must not reveal whether a password is correct
 		f = z.decide(r, &c, rule)
 	}
+	if f != nil && f.Status != http.StatusForbidden && hasProxyCredentials(r) { // they were meant for the proxy, not for this server
+		r = r.Clone(r.Context())
+		r.Header.Del("Authorization")
+		return z.Authorize(r, rule)
+	}
 	if f != nil {
 		f.ownLogin = r.Header.Get(ownLoginHeader) != ""
 		z.audit(&c, cmp.Or(rule.Name, r.Pattern))

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/base64"
@@ -85,16 +86,21 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 	return c
 }
 
-// authenticateHeader adds the identities that the Authorization header proves. Rejected credentials add no identity.
+// authenticateHeader adds the identities that the Authorization header or the console's cookie proves. Rejected credentials add no
+// identity.
 func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 	header := strings.TrimSpace(r.Header.Get("Authorization"))
+	if r.Pattern == LoginPattern {
+		header = cmp.Or(r.Header.Get(credentialsHeader), header)
+	}
 	z.o.Auth.StoredUsers().Refresh()
 	c.lifetime = z.lifetimeOf(c.IDs)
+	if login := z.loginOf(r); login != nil && (header == "" || hasProxyCredentials(r)) {
+		c.add(login.ids...)
+		c.lifetime = login.ctx
+		return
+	}
 	if header == "" {
-		if login := z.loginOf(r); login != nil {
-			c.add(login.ids...)
-			c.lifetime = login.ctx
-		}
 		return
 	}
 	scheme, credentials, _ := strings.Cut(header, " ")
@@ -113,6 +119,9 @@ func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 		return
 	}
 	c.tried = network(c.Address) + " " + scheme + " " + user
+	if hasProxyCredentials(r) {
+		c.tried = "proxy " + c.tried // the proxy's password for a user must not lock that user out
+	}
 	c.fromHeader = z.authenticate(c, z.peer(r), scheme, []byte(credentials))
 	if scheme == messages.SchemeDigest {
 		lifetime := z.o.Auth.StoredUsers().Lifetime(user) // precedes the check, so that a concurrent removal is not missed

@@ -23,6 +23,18 @@ const (
 	maxLoginsPerHost = 64 // so that one host cannot use up all logins of an open port
 )
 
+// LoginPattern is the route of Authorizer.LogIn.
+const LoginPattern = "POST /console/api/login"
+
+// credentialsHeader replaces the Authorization header in a page's login, because a proxy with its own login needs or overwrites that one.
+const credentialsHeader = "X-Troupe-Authorization" //nolint:gosec // it is the name of a header
+
+// hasProxyCredentials reports whether a page's request has an Authorization header that the page did not send. It counts only if the
+// request has no valid cookie, and is ignored if this server rejects it.
+func hasProxyCredentials(r *http.Request) bool {
+	return r.Header.Get(ownLoginHeader) != "" && r.Header.Get("Authorization") != "" && r.Pattern != LoginPattern
+}
+
 // consoleLogin is the state behind a login cookie. It holds no password.
 type consoleLogin struct {
 	ids     []messages.Identity

@@ -199,3 +199,40 @@ func TestRootACLGrantsNoWord(t *testing.T) {
 		t.Error("the word was authorized")
 	}
 }
+
+// TestProxyCredentials checks that a proxy's Authorization header neither hides a page's login nor locks its user out, that it still
+// counts if it is valid, and that it offers no unlimited guesses.
+func TestProxyCredentials(t *testing.T) {
+	s := newSetup(t, func(o *Options) { withSASL(t, o) })
+	send := func(pattern string, headers ...string) (*http.Request, *Rejection) {
+		r := requestFrom(t.Context(), "10.0.0.1")
+		r.Pattern = pattern
+		r.Header.Set(ownLoginHeader, "page")
+		for pair := range slices.Chunk(headers, 2) {
+			r.Header.Set(pair[0], pair[1])
+		}
+		return s.authorizer.Authorize(r, Rule{Need: Admin})
+	}
+	right := basic("admin:sasl-pw")
+	foreign := basic("admin:other")
+	if _, f := send("", "Authorization", right); f != nil {
+		t.Errorf("valid credentials from the proxy: %+v", f)
+	}
+	for _, header := range append(slices.Repeat([]string{foreign}, 2*attemptsBurst), right) {
+		if _, f := send("", "Authorization", header); f == nil || f.Status != http.StatusUnauthorized || strings.Contains(f.Text, "wrong") {
+			t.Fatalf("without a login: %+v", f)
+		}
+	}
+	r, f := send(LoginPattern, "Authorization", foreign, credentialsHeader, right)
+	if f != nil {
+		t.Fatalf("login: %+v", f)
+	}
+	w := httptest.NewRecorder()
+	s.authorizer.LogIn(w, r)
+	cookie, _, _ := strings.Cut(w.Header().Get("Set-Cookie"), ";")
+	for _, header := range []string{foreign, basic("amy:sasl-pw"), "Bearer token"} {
+		if _, f := send("", "Authorization", header, "Cookie", cookie); f != nil {
+			t.Errorf("with a login and %q: %+v", header, f)
+		}
+	}
+}
