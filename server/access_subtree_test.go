@@ -90,3 +90,20 @@ func TestSweeperKeepsThePathToASubtree(t *testing.T) {
 	k.release("/root", "owner")
 	awaitSweep("/root")
 }
+
+// TestConsoleRefusesToOpenASubtree checks that an ACL which the server would rewrite is refused with its reason.
+func TestConsoleRefusesToOpenASubtree(t *testing.T) {
+	t.Parallel()
+	k := newPolicyKit(t, "console.write=true")
+	root := k.sharedSubtree(false)
+	stat, err := k.admin.Exists(t.Context(), root)
+	k.must(err)
+	for _, c := range [][2]string{{"rw", "private subtree"}, {"r", `"nodes":1`}} {
+		body := fmt.Sprintf(`{"path":%q,"czxid":"%v","aversion":%d,"acl":[{"scheme":"world","id":"anyone","perms":%q}]}`,
+			root, stat.Czxid, stat.Aversion, c[0])
+		r := k.member.HTTP(http.MethodPost, "/console/api/node/acl", body, "Authorization", "digest owner:secret", "X-Troupe-Write", "on")
+		if !strings.Contains(r.Body, c[1]) {
+			t.Errorf("world:anyone:%s: %d %s", c[0], r.Status, r.Body)
+		}
+	}
+}

@@ -16,7 +16,7 @@ const (
 	authorTimeout    = 300 * time.Millisecond // limits the lookups, so that a stalled member does not delay a line
 )
 
-// author identifies the client of a session. It is empty if the client is unknown, for example after the session has ended.
+// author identifies the client of a session. It is empty if the client is unknown, for example because its member is stalled.
 type author struct{ user, address string }
 
 // authorCache caches the authors of the changes that a stream has reported.
@@ -46,7 +46,10 @@ func (p authorCache) annotate(ctx context.Context, s *Service, list []history.Ch
 				if c.Via != "" {
 					found[i].address += " (" + c.Via + ")"
 				}
+				return
 			}
+			users, address := s.clients.Authors(ctx, []messages.SessionID{id})(id, s.env.Runtime.Clock.WallMs()) // the session has ended
+			found[i] = author{user: strings.Join(users, ", "), address: address}
 		})
 	}
 	all.Wait()

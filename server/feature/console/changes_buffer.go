@@ -8,7 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// maxBurst is the maximum number of events that a reader receives in one line. Only the latest events are kept.
+// maxBurst is the maximum number of events of one type that a reader receives in one line. Only the latest events are kept. Each type has
+// its own limit, so that a page that shows only deletions finds them among many other writes.
 const maxBurst = 200
 
 // eventChanges maps watch event types to kinds of change.
@@ -21,6 +22,23 @@ type burst struct {
 	events []client.Event // the latest events, oldest first
 	left   int            // the number of earlier events that were dropped
 	gap    bool           // the connection was lost during this period
+}
+
+// trim drops all but the latest maxBurst events of each type.
+func (b *burst) trim() {
+	remaining := map[messages.EventType]int{}
+	for _, e := range b.events {
+		remaining[e.Type]++
+	}
+	kept := b.events[:0]
+	for _, e := range b.events {
+		if remaining[e.Type] <= maxBurst {
+			kept = append(kept, e)
+		}
+		remaining[e.Type]--
+	}
+	b.left += len(b.events) - len(kept)
+	b.events = kept
 }
 
 // eventBuffer collects events for one reader. Its size is bounded, regardless of the event rate and the reader's speed.
@@ -43,9 +61,8 @@ func (n *eventBuffer) event(e client.Event) {
 	case eventChanges[e.Type] == "":
 		return
 	default:
-		if len(n.now.events) == 2*maxBurst {
-			n.now.events = n.now.events[:copy(n.now.events, n.now.events[maxBurst:])]
-			n.now.left += maxBurst
+		if len(n.now.events) == (len(eventChanges)+1)*maxBurst {
+			n.now.trim()
 		}
 		n.now.events = append(n.now.events, e)
 	}
@@ -60,8 +77,6 @@ func (n *eventBuffer) take() burst {
 	defer n.mu.Unlock()
 	b := n.now
 	n.now = burst{}
-	if more := len(b.events) - maxBurst; more > 0 {
-		b.events, b.left = b.events[more:], b.left+more
-	}
+	b.trim()
 	return b
 }

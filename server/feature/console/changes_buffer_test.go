@@ -13,7 +13,7 @@ func TestSlowReadersGetTheLatest(t *testing.T) {
 	n := newEventBuffer()
 	for i := range all {
 		n.event(client.Event{Type: messages.EventNodeCreated, Zxid: messages.Zxid(i + 1)})
-		if len(n.now.events) > 2*maxBurst {
+		if len(n.now.events) > 4*maxBurst {
 			t.Fatalf("%d events are kept", len(n.now.events))
 		}
 	}
@@ -24,5 +24,16 @@ func TestSlowReadersGetTheLatest(t *testing.T) {
 	}
 	if b = n.take(); len(b.events) != 0 || b.left != 0 || b.gap {
 		t.Errorf("they come twice: %+v", b)
+	}
+}
+
+func TestRareChangesSurviveABurst(t *testing.T) {
+	n := newEventBuffer()
+	n.event(client.Event{Type: messages.EventNodeDeleted})
+	for range 10 * maxBurst {
+		n.event(client.Event{Type: messages.EventNodeDataChanged})
+	}
+	if b := n.take(); b.events[0].Type != messages.EventNodeDeleted || b.left != 9*maxBurst {
+		t.Errorf("the first event is %v, and %d are left out", b.events[0].Type, b.left)
 	}
 }

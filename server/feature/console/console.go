@@ -64,9 +64,10 @@ func (s *Service) stop() {
 	s.sessions.close()
 }
 
-// staticRule lets a browser without credentials load the console's files, which contain the login form and no data.
+// staticRule lets a browser load the console's files, which contain the login form and no data. It ignores credentials, which may
+// be those of a proxy.
 func staticRule(r *http.Request) access.Rule {
-	if strings.HasPrefix(r.UserAgent(), "Mozilla/") && r.Header.Get("Authorization") == "" {
+	if strings.HasPrefix(r.UserAgent(), "Mozilla/") {
 		return access.Rule{Need: access.Nobody}
 	}
 	return access.Rule{Need: access.Viewer, Exempt: access.Everyone}

@@ -6,6 +6,7 @@
 // Invariants:
 //
 //   - Nothing is changed unless the configuration allows writing and the user has enabled it on the page (request.go).
+//   - A write applies only to the node that the user saw (node_expected.go), and a deletion only to the nodes that were counted.
 //   - Pages from other origins can neither read nor write. Package admin enforces this for every route.
 //   - Stored data is always treated as text. The pages insert it only as DOM text nodes, and the Content Security Policy forbids any
 //     script that is not a file in web.

@@ -54,7 +54,7 @@ type Searched struct {
 
 // find streams JSON lines (application/x-ndjson) until it has searched the whole subtree or the page disconnects.
 func (s *Service) find(w http.ResponseWriter, r *http.Request, slots chan struct{}) {
-	f := &search{r: &Request{s.env.NewCall(w, r), s}, w: w, control: http.NewResponseController(w), limit: maxResults}
+	f := &search{r: &Request{Call: s.env.NewCall(w, r), s: s}, w: w, control: http.NewResponseController(w), limit: maxResults}
 	if err := f.run(r.Context(), slots); err != nil && !f.started {
 		writeFailure(w, r, err)
 	}

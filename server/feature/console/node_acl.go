@@ -1,20 +1,18 @@
 package console
 
 import (
-	"context"
-	"net/http"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 // Rights is a page's request to set a node's ACL.
 type Rights struct {
-	Path    string  `json:"path"`
+	Target
 	ACL     []Grant `json:"acl"`
 	Version *int32  `json:"aversion"` // the expected ACL version
 	Below   bool    `json:"below"`    // apply to the whole subtree
@@ -84,22 +82,26 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 		return nil, err
 	}
 	ctx := r.Context()
-	if !q.Below {
-		if _, err = c.SetACL(ctx, q.Path, acl, *q.Version); err != nil {
-			return nil, r.denied(err, "administer", q.Path)
+	descendants := &subtree.Rights{}
+	if q.Below {
+		if descendants, err = subtree.CompareACL(ctx, subtree.Place{Client: c, Path: q.Path}, acl, nil); err != nil {
+			return nil, err
 		}
-		return &Changed{Nodes: 1, Why: []string{}}, nil
 	}
-	if err := checkACLVersion(ctx, c, q); err != nil {
-		return nil, err
+	_, err = r.writeIf(expectation{q.Target, -1, *q.Version}, messages.OpSetACL, func(version int32) client.Record {
+		return &jute.SetACLRequest{Path: q.Path, ACL: acl, Version: version}
+	})
+	if by := client.RejectionOf(err); by != nil && by.Stage == messages.SubtreesPath {
+		return nil, badRequest("%s is in a user's private subtree, which this ACL would open to everyone: name the users instead (%w)",
+			q.Path, messages.ErrInvalidACL)
 	}
-	all, err := subtree.CompareACL(ctx, subtree.Place{Client: c, Path: q.Path}, acl, nil)
 	if err != nil {
-		return nil, err
+		return nil, r.denied(err, "administer", q.Path)
 	}
 	out := &Changed{Why: []string{}}
-	out.Nodes, err = all.SetACL(ctx, c, acl, subtree.ACLOptions{
+	out.Nodes, err = descendants.SetACL(ctx, c, acl, subtree.ACLOptions{
 		Version:  -1,
+		SkipTop:  true,
 		Progress: func(done, _ int) { progress(done) },
 		Left: func(path string, err error) {
 			if out.Left++; out.Left <= maxReasons {
@@ -107,17 +109,8 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 			}
 		},
 	})
+	out.Nodes++ // the top
 	return out, err
-}
-
-// checkACLVersion returns an error if the ACL of the subtree's root has changed since the page read it.
-func checkACLVersion(ctx context.Context, c *client.Client, q *Rights) error {
-	stat, err := c.Exists(ctx, q.Path)
-	if err == nil && stat.Aversion != *q.Version {
-		err = feature.Failf(http.StatusConflict,
-			"another client has changed the ACL of %s: reload it and try again (%w)", q.Path, messages.ErrBadVersion)
-	}
-	return err
 }
 
 // aclOf converts and validates the entries of an ACL.

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature"
 )
 
 // Write is a page's request to set a node's value.
 type Write struct {
-	Path    string `json:"path"`
+	Target
 	Data    []byte `json:"data"`    // null for no value
 	Version *int32 `json:"version"` // the expected version, which protects concurrent changes
 }
@@ -33,11 +34,9 @@ func (s *Service) setNode(r *Request) (any, error) {
 	if err := s.fits(q.Path, q.Data); err != nil {
 		return nil, err
 	}
-	c, err := r.Client()
-	if err != nil {
-		return nil, err
-	}
-	stat, err := c.Set(r.Context(), q.Path, q.Data, *q.Version)
+	stat, err := r.writeIf(expectation{q.Target, *q.Version, -1}, messages.OpSetData, func(version int32) client.Record {
+		return &jute.SetDataRequest{Path: q.Path, Data: q.Data, Version: version}
+	})
 	if err != nil {
 		return nil, r.denied(err, "write", q.Path)
 	}

@@ -5,13 +5,15 @@ import (
 	"net/http"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
-// below measures a subtree: GET /console/api/node/below?path=/app. The response is a stream of Work lines, and its Result is a
-// subtree.Measured.
+// below counts the nodes of a subtree: GET /console/api/node/below?path=/app. The response is a stream of Work lines, and its Result is a
+// subtree.Counted.
 func (s *Service) below(r *Request, progress func(int)) (any, error) {
 	path, err := pathOf(r.Request)
 	if err != nil {
@@ -21,46 +23,75 @@ func (s *Service) below(r *Request, progress func(int)) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return subtree.Measure(r.Context(), subtree.Place{Client: c, Path: path, Progress: progress})
+	return s.counter(subtree.Place{Client: c, Path: path, Progress: progress}).Count(r.Context())
+}
+
+func (s *Service) counter(p subtree.Place) subtree.Counter {
+	return subtree.Counter{Place: p, Stat: s.storedStat, Guards: s.hasGuards()}
 }
 
 // Deletion is a page's request to delete a node.
 type Deletion struct {
-	Path  string `json:"path"`
-	Below bool   `json:"below"` // delete the whole subtree
+	Target
+	Version int32  `json:"version"` // the expected version; if it is absent, any matches
+	Below   bool   `json:"below"`   // delete the whole subtree
+	Digest  string `json:"digest"`  // of the subtree that the user has confirmed; if it is absent, any matches
 }
 
 // Deleted is the result of a Deletion. It is also sent if the deletion stopped early.
 type Deleted struct {
-	Nodes int `json:"nodes"`
+	Nodes int64 `json:"nodes"`
 }
 
 // deleteNode deletes a node: POST /console/api/node/delete. The response is a stream of Work lines.
 func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
-	var q Deletion
+	q := Deletion{Version: -1}
 	if err := r.read(&q, 0); err != nil {
 		return nil, err
 	}
 	if err := validPath(q.Path); err != nil {
 		return nil, err
 	}
-	if q.Path == messages.RootPath {
-		return nil, badRequest("the root node cannot be deleted")
+	if messages.IsBuiltIn(q.Path) {
+		return nil, badRequest("%s is built in and cannot be deleted", q.Path)
 	}
-	c, err := r.Client()
-	if err != nil {
-		return nil, err
+	// An undelete restores everything that one session deleted in a row, so each deletion needs its own. An interrupted deletion keeps its
+	// session for the next attempt.
+	r.purpose = "delete " + q.Path
+	deleted, err := r.delete(&q, progress)
+	if err == nil || deleted == 0 {
+		s.sessions.release(r.Caller, r.purpose)
 	}
+	return &Deleted{deleted}, err
+}
+
+// delete returns the number of nodes that it has deleted, even on error.
+func (r *Request) delete(q *Deletion, progress func(int)) (int64, error) {
+	expected := expectation{q.Target, q.Version, -1}
 	if !q.Below {
-		err = c.Delete(r.Context(), q.Path, -1)
+		_, err := r.writeIf(expected, messages.OpDelete, func(version int32) client.Record {
+			return &jute.PathVersion{Path: q.Path, Version: version}
+		})
 		if errors.Is(err, messages.ErrNotEmpty) {
 			err = feature.Failf(http.StatusConflict, "%s now has children: review them before deleting it (%w)", q.Path, err)
 		}
 		if err != nil {
-			return nil, r.denied(err, "delete", q.Path)
+			return 0, r.denied(err, "delete", q.Path)
 		}
-		return &Deleted{1}, nil
+		return 1, nil
 	}
-	n, err := c.DeleteTree(r.Context(), q.Path, client.DeleteTreeOptions{Progress: progress})
-	return &Deleted{n}, err
+	c, err := r.Client()
+	if err != nil {
+		return 0, err
+	}
+	if err := expected.check(r.Context(), c); err != nil { // the top is deleted last, so its guard alone would not save the descendants
+		return 0, err
+	}
+	counter := r.s.counter(subtree.Place{Client: c, Path: q.Path, Progress: func(int) { progress(0) }})
+	done, err := counter.DeleteCounted(r.Context(), q.Digest, q.Version, func(d subtree.Deletion) { progress(int(d.Deleted)) })
+	if errors.Is(err, subtree.ErrSinceChanged) {
+		err = feature.Failf(http.StatusConflict, "another client has changed %s since it was counted, so the deletion stopped after %s (%w)",
+			q.Path, text.Plural(done.Deleted, "node"), messages.ErrBadVersion)
+	}
+	return done.Deleted, err
 }

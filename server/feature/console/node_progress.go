@@ -20,7 +20,7 @@ type Work struct {
 // when the page disconnects or aborts the request.
 func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		q := &Request{s.env.NewCall(w, r), s}
+		q := &Request{Call: s.env.NewCall(w, r), s: s}
 		sent := time.Now()
 		kept := sent
 		send := func(line Work) { _ = q.Send(line) } // if the page has disconnected, the canceled context stops f

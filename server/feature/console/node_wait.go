@@ -3,15 +3,19 @@ package console
 import (
 	"context"
 	"errors"
-	"sync"
+	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
-// waitTimeout is the maximum duration of a long poll. It must be shorter than sessionIdle.
-const waitTimeout = 25 * time.Second
+const (
+	waitTimeout  = 25 * time.Second       // the maximum duration of a long poll; it must be shorter than sessionIdle
+	waitInterval = 200 * time.Millisecond // between two lookups in the tree
+)
 
 // Waited is the state of a node at the end of a long poll.
 type Waited struct {
@@ -19,111 +23,59 @@ type Waited struct {
 	Stat *Stat `json:"stat,omitempty"`
 }
 
-// wait responds when a node's mzxid differs from the given one, or after waitTimeout: GET
+// differs reports whether the state differs from the parameters of a long poll.
+func (w *Waited) differs(known url.Values) bool {
+	if w.Gone {
+		return known.Get("mzxid") != ""
+	}
+	other := func(name, value string) bool { return known.Has(name) && known.Get(name) != value }
+	return known.Get("mzxid") != w.Stat.Modified || other("pzxid", w.Stat.Below) || other("aversion", strconv.Itoa(int(w.Stat.Aversion)))
+}
+
+// wait responds when a node's mzxid, pzxid or aversion differs from the given one, or after waitTimeout: GET
 // /console/api/node/wait?path=/app&mzxid=0x100000005. Without mzxid, it waits for the node to be created.
+//
+// It polls the tree, because no watch reports a new ACL. The response comes from the user's session, so ACLs apply.
 func (s *Service) wait(r *Request) (any, error) {
 	path, err := pathOf(r.Request)
 	if err != nil {
 		return nil, err
 	}
-	c, watches, err := s.sessions.watcher(r.Context(), r.Caller)
+	c, err := r.Client()
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 	defer cancel()
-	known := r.URL.Query().Get("mzxid")
+	defer context.AfterFunc(s.life, cancel)()
 	for {
-		changed, leave, stat, err := watches.exists(ctx, c, path)
-		gone := errors.Is(err, messages.ErrNoNode)
-		if err != nil && !gone {
+		stored := s.storedStat(path)
+		stat, err := c.Exists(ctx, path)
+		now := &Waited{Gone: errors.Is(err, messages.ErrNoNode)}
+		if err == nil {
+			now.Stat = new(statOf(stat))
+		} else if !now.Gone {
 			return nil, err
 		}
-		now := &Waited{Gone: gone}
-		if !gone {
-			s := statOf(stat)
-			now.Stat = &s
-		}
-		if gone != (known == "") || !gone && now.Stat.Modified != known {
-			leave()
+		if now.differs(r.URL.Query()) {
 			return now, nil
 		}
-		select {
-		case <-changed:
-			leave()
-		case <-ctx.Done():
-			leave()
-			return now, nil
+		for changed := false; !changed; changed = s.storedStat(path) != stored {
+			if sleep.For(ctx, waitInterval) != nil {
+				return now, nil //nolint:nilerr // a timeout is the normal end of a long poll
+			}
 		}
 	}
 }
 
-// watches tracks the watches of one console session. Several pages may wait for the same node. The zero value is ready to use.
-type watches struct {
-	setting sync.Mutex // held while a watch is set or removed, so that one page cannot remove another page's watch
-
-	mu      sync.Mutex
-	waiting map[string]*watched
-}
-
-type watched struct {
-	pages   int
-	changed chan struct{} // closed by the next event
-}
-
-// event receives the session's watch events.
-func (w *watches) event(e client.Event) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if one := w.waiting[e.Path]; one != nil {
-		close(one.changed)
-		one.changed = make(chan struct{})
+// storedStat returns a node's Stat regardless of its ACL. The Stat is zero if the node is missing or the server is not serving.
+func (s *Service) storedStat(path string) (stat messages.Stat) {
+	if v := s.env.View(); v != nil {
+		v.Tree.Read(func(t *tree.Tree) {
+			if n, ok := t.LookupString(path); ok {
+				stat = n.Stat()
+			}
+		})
 	}
-}
-
-// exists returns a node's Stat and sets a watch. The returned channel is closed when the node may have changed. The caller must call
-// the returned leave function when it stops waiting.
-func (w *watches) exists(
-	ctx context.Context, c *client.Client, path string,
-) (changed <-chan struct{}, leave func(), stat messages.Stat, err error) {
-	w.setting.Lock()
-	w.mu.Lock()
-	one := w.waiting[path]
-	if one == nil {
-		if w.waiting == nil {
-			w.waiting = map[string]*watched{}
-		}
-		one = &watched{changed: make(chan struct{})}
-		w.waiting[path] = one
-	}
-	one.pages++
-	changed = one.changed
-	w.mu.Unlock()
-	leave = func() { w.leave(c, path, one) }
-	stat, err = c.ExistsW(ctx, path)
-	w.setting.Unlock()
-	if err != nil && !errors.Is(err, messages.ErrNoNode) {
-		leave()
-	}
-	return changed, leave, stat, err
-}
-
-// removeTimeout limits the removal of a watch. If the server does not reply, the watch ends with the session.
-const removeTimeout = 5 * time.Second
-
-func (w *watches) leave(c *client.Client, path string, one *watched) {
-	w.setting.Lock()
-	defer w.setting.Unlock()
-	w.mu.Lock()
-	one.pages--
-	last := one.pages == 0
-	if last {
-		delete(w.waiting, path)
-	}
-	w.mu.Unlock()
-	if last {
-		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
-		defer cancel()
-		_ = c.RemoveWatches(ctx, path, messages.WatcherData, true) // the watch may have fired already
-	}
+	return stat
 }

@@ -16,11 +16,14 @@ import (
 // Request is an API request from a console page.
 type Request struct {
 	*feature.Call
-	s *Service
+	s       *Service
+	purpose string // selects another session than the usual one of the user
 }
 
 // Client returns the session of the request's user.
-func (r *Request) Client() (*client.Client, error) { return r.s.sessions.of(r.Context(), r.Caller) }
+func (r *Request) Client() (*client.Client, error) {
+	return r.s.sessions.of(r.Context(), r.Caller, r.purpose)
+}
 
 // badRequest returns an error with status 400.
 func badRequest(format string, args ...any) error {
@@ -30,7 +33,7 @@ func badRequest(format string, args ...any) error {
 // answer adapts a function that returns a JSON document to an HTTP handler.
 func (s *Service) answer(f func(*Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if document, err := f(&Request{s.env.NewCall(w, r), s}); err != nil {
+		if document, err := f(&Request{Call: s.env.NewCall(w, r), s: s}); err != nil {
 			writeFailure(w, r, err)
 		} else {
 			feature.WriteJSON(w, http.StatusOK, document)

@@ -54,7 +54,7 @@ func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent fun
 	return c, nil
 }
 
-// sessions holds one session for each active console user.
+// sessions holds the sessions of the active console users.
 type sessions struct {
 	connect func(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error)
 	// awaitLeader returns an error if the server has no quorum.
@@ -69,38 +69,30 @@ type session struct {
 	opening sync.Mutex // held while the session is being opened
 	client  *client.Client
 	idle    *time.Timer
-	watches watches
 }
 
-// of returns the session for the caller's address and identities.
-func (s *sessions) of(ctx context.Context, caller access.Caller) (*client.Client, error) {
-	c, _, err := s.watcher(ctx, caller)
-	return c, err
-}
-
-// watcher is like sessions.of, but also returns the session's watches.
-func (s *sessions) watcher(ctx context.Context, caller access.Caller) (*client.Client, *watches, error) {
+// of returns the session for the caller's address and identities. Each purpose has a separate one.
+func (s *sessions) of(ctx context.Context, caller access.Caller, purpose string) (*client.Client, error) {
 	if err := s.awaitLeader(ctx); err != nil { // an open session would wait for the server, too
-		return nil, nil, err
+		return nil, err
 	}
-	key := keyOf(caller)
-	u, err := s.find(key)
+	u, err := s.find(keyOf(caller, purpose))
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	u.opening.Lock()
 	defer u.opening.Unlock()
 	if u.client != nil && u.client.Err() == nil {
-		return u.client, &u.watches, nil
+		return u.client, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
-	c, err := s.connect(ctx, caller, u.watches.event)
+	c, err := s.connect(ctx, caller, nil)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	u.client = c
-	return c, &u.watches, nil
+	return c, nil
 }
 
 func (s *sessions) find(key string) (*session, error) {
@@ -122,6 +114,17 @@ func (s *sessions) find(key string) (*session, error) {
 	u.idle = time.AfterFunc(sessionIdle, func() { s.end(key, u) })
 	s.all[key] = u
 	return u, nil
+}
+
+// release closes a session before it is idle.
+func (s *sessions) release(caller access.Caller, purpose string) {
+	key := keyOf(caller, purpose)
+	s.mu.Lock()
+	u := s.all[key]
+	s.mu.Unlock()
+	if u != nil && u.idle.Stop() {
+		s.end(key, u)
+	}
 }
 
 func (s *sessions) end(key string, u *session) {
@@ -153,9 +156,9 @@ func (s *sessions) close() {
 	}
 }
 
-func keyOf(caller access.Caller) string {
+func keyOf(caller access.Caller, purpose string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%q", caller.Address)
+	fmt.Fprintf(&b, "%q %q", purpose, caller.Address)
 	for _, id := range caller.IDs {
 		fmt.Fprintf(&b, " %q:%q", id.Scheme, id.ID)
 	}

@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"encoding/json"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -64,5 +65,28 @@ func TestChangesAreThoseThatTheUserMayRead(t *testing.T) {
 		if c.SessionID != session.String() || c.User == "" || c.Address == "" || c.TimeMs == 0 {
 			t.Errorf("change %d lacks who or when: %+v", i, c)
 		}
+	}
+}
+
+// TestChangesNameTheAuthorOfADeletion uses the console, whose session for a deletion ends before the stream looks it up.
+func TestChangesNameTheAuthorOfADeletion(t *testing.T) {
+	t.Parallel()
+	p, c := openConsole(t, servertest.Keys("console.write=true"))
+	createWithACL(t, c, "/a", "")
+	stream := json.NewDecoder(p.openAs("olga", "/console/api/changes?path=/"))
+	var line console.ChangesLine
+	next := func() {
+		if err := stream.Decode(&line); err != nil {
+			t.Fatal(err)
+		}
+	}
+	next() // the watch is set
+	p.password = "secret"
+	p.wants("node/delete", `{"path":"/a"}`, http.StatusOK)
+	for len(line.Changes) == 0 {
+		next()
+	}
+	if got := line.Changes[0]; !strings.Contains(got.User, "ann") || got.Address == "" {
+		t.Errorf("the change lacks its author: %+v", got)
 	}
 }

@@ -3,15 +3,18 @@ package e2e_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
 // consolePage simulates a console page in a browser.
@@ -187,7 +190,18 @@ func TestNodeWait(t *testing.T) {
 	if _, err := c.Set(t.Context(), "/a", nil, 0); err != nil {
 		t.Fatal(err)
 	}
-	if answer := <-changed; answer["stat"].(map[string]any)["version"] != 1.0 {
+	stat := (<-changed)["stat"].(map[string]any)
+	if stat["version"] != 1.0 {
+		t.Errorf("the page has heard %v", stat)
+	}
+	go func() {
+		_, answer := p.ask("node/wait?path=/a&aversion=0&mzxid="+stat["mzxid"].(string), "")
+		changed <- answer
+	}()
+	if _, err := c.SetACL(t.Context(), "/a", messages.WorldACL(messages.PermRead), 0); err != nil {
+		t.Fatal(err)
+	}
+	if answer := <-changed; answer["stat"].(map[string]any)["aversion"] != 1.0 {
 		t.Errorf("the page has heard %v", answer)
 	}
 }
@@ -202,4 +216,94 @@ func TestRequiredSchemes(t *testing.T) {
 	}
 	p.password = "any"
 	p.wants("node?path=/a", "", 200, `"data":"b25l"`)
+}
+
+func TestWritesNameTheirNode(t *testing.T) {
+	t.Parallel()
+	writeToReplacedNode(t, servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys("console.write=true")}).Follower())
+}
+
+func TestWritesNameTheirNodeDuringAMigration(t *testing.T) {
+	t.Parallel()
+	m := startFollowers(t, startPredecessor(t), 1).Members[0]
+	m.Stop()
+	m.Set("console.write=true")
+	startFollowing(m)
+	writeToReplacedNode(t, m)
+}
+
+// writeToReplacedNode sends each kind of write for a node that was replaced with one of the same versions, and then for the new node.
+func writeToReplacedNode(t *testing.T, m *servertest.Member) {
+	t.Helper()
+	p := consolePage{t: t, base: "http://" + m.AdminAddress()}
+	c := m.Connect()
+	create := func() string {
+		_, stat, err := c.CreateStat(t.Context(), "/a", nil, client.CreateOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return `{"path":"/a","czxid":"` + stat.Czxid.String() + `",`
+	}
+	first := create()
+	p.wants("node/delete", first+`"version":0}`, 200)
+	second := create()
+	const acl = `"acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]}`
+	for _, w := range [][2]string{
+		{"set", `"version":0}`}, {"acl", `"aversion":0,` + acl}, {"acl", `"aversion":1,"below":true,` + acl},
+	} {
+		p.wants("node/"+w[0], first+w[1], 409, "BadVersion")
+		p.wants("node/"+w[0], second+w[1], 200)
+	}
+	for _, rest := range []string{`"below":false}`, `"below":true}`} {
+		p.wants("node/delete", first+rest, 409, "BadVersion")
+		p.wants("node/delete", second+`"version":0,`+rest, 409, "BadVersion")
+	}
+	p.wants("node/set", `{"path":"/a","czxid":"new","version":1}`, 400, "invalid czxid")
+	createWithACL(t, c, "/a/b", "")
+	p.wants("node/delete", second+`"version":1,"below":true}`, 200, `"nodes":2`)
+}
+
+func TestDeleteNeedsTheCountedNodes(t *testing.T) {
+	t.Parallel()
+	p, c := openConsole(t, map[string]string{"console.write": "true"})
+	createWithACL(t, c, "/a", "")
+	createWithACL(t, c, "/a/open", "")
+	createWithACL(t, c, "/a/closed", "", creatorOnly)
+	count := func() string {
+		_, line := p.ask("node/below?path=/a", "")
+		return `{"path":"/a","below":true,"digest":"` + line["result"].(map[string]any)["digest"].(string) + `"}`
+	}
+	for _, path := range []string{"/a/open", "/a/closed"} {
+		confirmed := count()
+		if err := c.Delete(t.Context(), path, -1); err != nil {
+			t.Fatal(err)
+		}
+		createWithACL(t, c, path, "", creatorOnly)
+		p.wants("node/delete", confirmed, 409, "after 0 nodes")
+	}
+	createWithACL(t, c, "/a/closed/unseen", "")
+	p.wants("node/delete", count(), 403, "/a/closed")
+	p.wants("node/below?path=/a", "", 200, `"nodes":3`, `"denied":2`)
+	p.wants("node/delete", `{"path":"/zookeeper","below":true}`, 400, "built in")
+}
+
+// TestDeleteSparesANodeThatAppears replaces a node between the final count and the deletes.
+func TestDeleteSparesANodeThatAppears(t *testing.T) {
+	t.Parallel()
+	_, c := openConsole(t, nil)
+	createWithACL(t, c, "/a", "")
+	createWithACL(t, c, "/a/b", "")
+	createWithACL(t, c, "/a/c", "")
+	var once sync.Once
+	counter := subtree.Counter{Guards: true, Place: subtree.Place{Client: c, Path: "/a", Progress: func(int) {
+		once.Do(func() {
+			if _, err := c.Multi(t.Context(), client.DeleteOp("/a/b", -1), client.CreateOp("/a/b", nil, client.CreateOptions{})); err != nil {
+				t.Error(err)
+			}
+		})
+	}}}
+	done, err := counter.DeleteCounted(t.Context(), "", -1, nil)
+	if _, missing := c.Exists(t.Context(), "/a/b"); !errors.Is(err, subtree.ErrSinceChanged) || done.Deleted != 1 || missing != nil {
+		t.Errorf("deleted %d nodes with the error %v; the new node: %v", done.Deleted, err, missing)
+	}
 }

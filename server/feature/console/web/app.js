@@ -7,6 +7,7 @@ import { LoginButton, LoginForm, LoginRequired } from "./lib/login.js";
 import { follow, usePlace } from "./lib/route.js";
 import { NoQuorum, Stale, Tab } from "./lib/tab.js";
 import { Problem, Stalled, useAnswer } from "./lib/widgets.js";
+import { claimDrafts } from "./nodes/editdraft.js";
 import { Changes } from "./pages/changes.js";
 import { Clients } from "./pages/clients.js";
 import { Help } from "./pages/help.js";
@@ -16,7 +17,7 @@ import { Nodes } from "./pages/nodes.js";
 import { Overview } from "./pages/overview.js";
 import { Pipeline } from "./pages/pipeline.js";
 import { Trace } from "./pages/trace.js";
-import { html, render, useEffect, useState } from "./vendor/preact.js";
+import { html, render, useEffect, useMemo, useState } from "./vendor/preact.js";
 
 /**
  * The properties of every page. canWrite is true if the user has enabled writes.
@@ -51,6 +52,7 @@ function App() {
   const [canWrite, setCanWrite] = useState(writing.get);
   const { value: me, error, again } = useAnswer((signal) => get("/console/api/me", { signal }), [who]);
   const shown = pages[place.page];
+  useMemo(() => claimDrafts(who), [who]);
   useEffect(() => {
     const changed = () => setCanWrite(writing.get());
     addEventListener("writing", changed);
@@ -86,6 +88,10 @@ function App() {
     forgetHealth();
     setWho(user.get());
   };
+  useEffect(() => {
+    addEventListener("storage", onUser); // another tab has logged in or out
+    return () => removeEventListener("storage", onUser);
+  }, [onUser]);
   const titles = Object.entries(pages).flatMap(([name, { title, unlisted }]) => (unlisted ? [] : { name, title }));
   const content = (/** @type {Me} */ me) => {
     if (!shown) return html`<p>Page not found.</p>`;

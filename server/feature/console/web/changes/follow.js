@@ -10,8 +10,8 @@ import { useEffect, useRef, useState } from "../vendor/preact.js";
  *   gap?: boolean}} Change
  */
 
-/** The maximum number of changes displayed. The limit keeps rendering fast. */
-const maxChanges = 300;
+/** The maximum number of changes displayed. The limit keeps rendering fast. This many are kept of each type, for the filter. */
+export const maxChanges = 300;
 /** The maximum number of nodes whose last value is kept for diffs. */
 const maxValues = 2000;
 const againMs = 2000;
@@ -42,7 +42,7 @@ export function useChanges(path, paused) {
     const take = (/** @type {{changes?: Change[], left_out?: number, hidden?: number, gap?: boolean}} */ line) => {
       const fresh = (line.changes ?? []).map((change) => ({ ...change, id: held.current.next++, before: noteValue(values, change) }));
       if (line.gap) fresh.unshift(/** @type {any} */ ({ id: held.current.next++, gap: true, time_ms: Date.now() }));
-      held.current.list = [...fresh.reverse(), ...held.current.list].slice(0, maxChanges);
+      held.current.list = newestOfEachType([...fresh.reverse(), ...held.current.list]);
       setState((old) => ({
         ...old,
         list: held.current.paused ? old.list : held.current.list,
@@ -82,6 +82,16 @@ export function useChanges(path, paused) {
     setState((old) => ({ ...old, list: [], seen: 0, leftOut: 0, hidden: 0, waiting: 0 }));
   };
   return { ...state, clear };
+}
+
+/** @param {Change[]} list newest first */
+function newestOfEachType(list) {
+  /** @type {Record<string, number>} */
+  const counts = {};
+  return list.filter(({ change }) => {
+    counts[change] = (counts[change] ?? 0) + 1;
+    return counts[change] <= maxChanges;
+  });
 }
 
 /**

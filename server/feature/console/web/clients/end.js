@@ -1,7 +1,7 @@
 // Closes a session, after showing which nodes will be deleted and which sessions will acquire its locks.
 
 import { ask, get } from "../lib/api.js";
-import { count, visible } from "../lib/format.js";
+import { count, visible, visiblePath } from "../lib/format.js";
 import { Ask, Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
 import { ephemerals, From, Missings } from "./client.js";
@@ -43,7 +43,7 @@ function Legacy({ legacy }) {
   const { paths, passes } = legacy;
   const more = legacy.ephemerals - paths.length - (legacy.hidden ?? 0);
   return html`<p><b>${legacy.ephemerals ? ephemerals(legacy.ephemerals) : "No nodes"}</b> will be deleted.</p>
-    ${paths.length > 0 && html`<ul class="paths">${paths.map((path) => html`<li class="mono">${visible(path)}</li>`)}${more > 0 && html`<li>and ${count(more)} more</li>`}</ul>`}
+    ${paths.length > 0 && html`<ul class="paths">${paths.map((path) => html`<li class="mono">${visiblePath(path)}</li>`)}${more > 0 && html`<li>and ${count(more)} more</li>`}</ul>`}
     <${Hidden} count=${legacy.hidden} what="node" />
     ${passes.map(
       ({ path, recipe, to }) => html`<p>

@@ -1,7 +1,7 @@
 // What the members remember about sessions: why they ended, their disconnections and their denied requests.
 
 import { get } from "../lib/api.js";
-import { count, identities, noun, span, time, visible } from "../lib/format.js";
+import { count, identities, noun, span, time, visible, visiblePath } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
 import { Hidden, Problem, useAnswer } from "../lib/widgets.js";
 import { html } from "../vendor/preact.js";
@@ -63,7 +63,7 @@ export function StoryCard({ story }) {
     ${story.dropped_events > 0 && html`<p class="dim">${noun(story.dropped_events, "earlier event")} dropped.</p>`}
     <dl class="facts">${story.events.map(
       (event) => html`<dt>${time(event.at_ms)}</dt><dd>
-        ${visible(event.text)} <span class="mono">${visible((event.paths ?? []).join(", "))}</span>
+        ${visible(event.text)} <span class="mono">${(event.paths ?? []).map(visiblePath).join(", ")}</span>
         ${Boolean(event.omitted_paths) && ` and ${count(event.omitted_paths ?? 0)} more`}
         ${Boolean(event.repeats) && ` (${count((event.repeats ?? 0) + 1)} times)`}
         <${Hidden} count=${event.hidden_paths} what="path" />

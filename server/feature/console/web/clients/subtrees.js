@@ -1,7 +1,7 @@
 // The busiest subtrees of all members.
 
 import { get } from "../lib/api.js";
-import { bytes, count, noun, visible } from "../lib/format.js";
+import { bytes, count, noun, visiblePath } from "../lib/format.js";
 import { to } from "../lib/route.js";
 import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useRef } from "../vendor/preact.js";
@@ -55,7 +55,7 @@ function Rows({ list, query, action }) {
         <tr><td class="what"><b>Total</b></td>${cells(list.total)}${action && html`<td />`}</tr>
         ${list.subtrees.map(
           (one) => html`<tr key=${one.path}>
-            <td class="what"><a class="mono" href=${to("clients", { ...query, path: one.path })}>${visible(one.path)}</a></td>
+            <td class="what"><a class="mono" href=${to("clients", { ...query, path: one.path })}>${visiblePath(one.path)}</a></td>
             ${cells(one)}${action && html`<td class="n">${action({ path: one.path })}</td>`}
           </tr>`,
         )}

@@ -58,7 +58,7 @@ export async function ask(path, options = {}) {
   }
   /** @type {Record<string, string>} */
   const headers = {};
-  if (options.authorization) headers.Authorization = options.authorization;
+  if (options.authorization) headers["X-Troupe-Authorization"] = options.authorization; // a proxy may need the standard header
   // The header makes the server accept the login cookie, and suppresses the browser's password prompt.
   headers["X-Troupe-Login"] = "page";
   if (prefix) headers["X-Troupe-Prefix"] = prefix;

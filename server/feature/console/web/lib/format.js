@@ -57,6 +57,9 @@ export function visible(text) {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => `\\u{${/** @type {number} */ (c.codePointAt(0)).toString(16)}}`);
 }
 
+/** Like visible, for a path or a name. It also escapes the spaces that are repeated, or that start or end a name. @param {string} text */
+export const visiblePath = (text) => visible(text).replace(/(?<=^|[ /]) | (?=[ /]|$)/g, "\\u{20}");
+
 /** Formats a count with its singular or plural noun. @param {number} n @param {string} one @param {string} [more] */
 export const noun = (n, one, more = `${one}s`) => `${count(n)} ${n === 1 ? one : more}`;
 

@@ -5,7 +5,7 @@ import { Failure, writing } from "./api.js";
 import { visible } from "./format.js";
 import { Health, useHealth } from "./health.js";
 import { User } from "./login.js";
-import { go, to } from "./route.js";
+import { go, goSearch, to } from "./route.js";
 import { Ask } from "./widgets.js";
 
 /**
@@ -25,7 +25,8 @@ export function Header({ me, error, pages, place, canWrite, onUser }) {
   const find = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     const text = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("find")).trim();
-    if (text) go(text.startsWith("/") ? to("nodes", { path: text === "/" ? text : text.replace(/\/$/, "") }) : to("nodes", { find: text }));
+    if (text.startsWith("/")) go(to("nodes", { path: text === "/" ? text : text.replace(/\/$/, "") }));
+    else if (text) goSearch(to("nodes", { find: text }));
   };
   const unreachable = error instanceof Failure && error.status === 0;
   return html`<header class="top" onKeyDown=${closeOnEscape}>

@@ -35,6 +35,12 @@ export function go(address, replace) {
   dispatchEvent(new Event("place"));
 }
 
+/** Navigates to the URL of a search, and runs the search even if the URL stays the same. @param {string} address */
+export function goSearch(address) {
+  go(address);
+  dispatchEvent(new Event("find"));
+}
+
 /** @returns {Place} the current location; the component re-renders when it changes */
 export function usePlace() {
   const [place, setPlace] = useState(here);

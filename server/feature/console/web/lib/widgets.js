@@ -2,7 +2,7 @@
 
 import { html, useCallback, useEffect, useRef, useState } from "../vendor/preact.js";
 import { stalled, stallText } from "./api.js";
-import { noun, visible } from "./format.js";
+import { noun, visible, visiblePath } from "./format.js";
 import { to } from "./route.js";
 
 /**
@@ -62,7 +62,7 @@ export function Stalled() {
 
 /** A link to a node. @param {{path: string, children?: any}} props */
 export function PathLink({ path, children }) {
-  return html`<a class="mono" href=${to("nodes", { path })}>${children ?? visible(path)}</a>`;
+  return html`<a class="mono" href=${to("nodes", { path })}>${children ?? visiblePath(path)}</a>`;
 }
 
 /**

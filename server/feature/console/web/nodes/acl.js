@@ -1,6 +1,6 @@
 // Displays and edits the ACL of a node.
 
-import { count, noun, visible } from "../lib/format.js";
+import { count, noun, visible, visiblePath } from "../lib/format.js";
 import { Ask, Problem } from "../lib/widgets.js";
 import { html, useEffect, useRef, useState } from "../vendor/preact.js";
 import { inWords, permissions } from "./aclwords.js";
@@ -26,6 +26,7 @@ const schemes = {
 /** @param {{node: import("./noderead.js").Read, onClose: () => void, onDone: () => void}} props */
 export function EditRights({ node, onClose, onDone }) {
   const [entries, setEntries] = useState(/** @type {Entry[]} */ (node.acl));
+  const [{ czxid, aversion }] = useState(node.stat); // of the ACL that the entries started from
   const [below, setBelow] = useState(false);
   const [foreseen, setForeseen] = useState(
     /** @type {{locks_out: boolean, nodes: number, same: number, denied: number} | undefined} */ (undefined),
@@ -42,7 +43,7 @@ export function EditRights({ node, onClose, onDone }) {
     setEntries(entries.map((one, at) => (at === i ? { ...one, ...change } : one)));
     setForeseen(undefined);
   };
-  const body = { path: node.path, acl: entries, aversion: node.stat.aversion, below };
+  const body = { path: node.path, czxid, aversion, acl: entries, below };
   const yes = async () => {
     const { signal } = stop.current;
     setBusy(true);
@@ -71,7 +72,7 @@ export function EditRights({ node, onClose, onDone }) {
       <ul>${left.why.map((reason) => html`<li>${visible(reason)}</li>`)}</ul>
     <//>`;
   const action = !foreseen && below ? "Preview" : foreseen && below ? `Change ${noun(foreseen.nodes - foreseen.same, "node")}` : "Save";
-  return html`<${Ask} title=${`Edit the ACL of ${visible(node.path)}`} action=${action} busy=${busy} disabled=${!entries.length || (foreseen?.locks_out && !sure)}
+  return html`<${Ask} title=${`Edit the ACL of ${visiblePath(node.path)}`} action=${action} busy=${busy} disabled=${!entries.length || (foreseen?.locks_out && !sure)}
     onYes=${yes} onNo=${onClose}>
     ${entries.map(
       (one, i) => html`<${Row} entry=${one} onChange=${(/** @type {Partial<Entry>} */ change) => set(i, change)}

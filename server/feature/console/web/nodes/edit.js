@@ -1,7 +1,7 @@
-// The value editor. It shows a diff before saving, and saves only if the node still has the version that was read.
+// The value editor. It shows a diff before saving, and saves only over the node and the version that were read.
 
 import { Failure, get } from "../lib/api.js";
-import { bytes, visible } from "../lib/format.js";
+import { bytes, visible, visiblePath } from "../lib/format.js";
 import { Ask, Problem } from "../lib/widgets.js";
 import { html, useEffect, useMemo, useRef, useState } from "../vendor/preact.js";
 import { Conflict } from "./editconflict.js";
@@ -14,15 +14,22 @@ import { base64Of, editable, fromHex, hexOf, textOf, tooLargeToEdit, zip } from 
 
 /**
  * Base is the version of a value that an edit starts from. `stored` holds its raw bytes.
- * @typedef {{version: number, stored: Uint8Array, value: import("./value.js").Opened}} Base
+ * @typedef {{czxid: string, version: number}} Revision identifies a value, even if its node is deleted and recreated
+ * @typedef {Revision & {stored: Uint8Array, value: import("./value.js").Opened}} Base
  * @typedef {"text" | "hex" | "file"} Form how a value is edited; "file" means that it can only be replaced by an upload
  * @typedef {{format: string, lines: import("./editdiff.js").Line[] | null, fault?: {format: string, line: number, text: string},
  *   merged: string | null}} Compared
  */
 
+/** @param {import("./noderead.js").Read} node @returns {Base} */
+export const baseOf = ({ stat, stored, value }) => ({ czxid: stat.czxid, version: stat.version, stored, value });
+
+/** @param {Revision} a @param {Revision} b */
+export const sameRevision = (a, b) => a.czxid === b.czxid && a.version === b.version;
+
 /**
  * Returns the text to show in the editor, and a function that converts the edited text back to bytes.
- * @param {Base} base
+ * @param {Pick<Base, "stored" | "value">} base
  * @param {Form} form
  */
 export function codec({ stored, value }, form) {
@@ -41,7 +48,7 @@ export function codec({ stored, value }, form) {
 
 const maxHex = 64 << 10; // maximum size in bytes of a binary value that can be edited as hex
 
-/** @param {Base} base @returns {Form} */
+/** @param {Pick<Base, "value">} base @returns {Form} */
 export function formOf({ value }) {
   if (value.cut) return "file";
   if (value.text !== undefined && value.format !== "hex") return tooLargeToEdit(value.text) ? "file" : "text";
@@ -52,24 +59,26 @@ export function formOf({ value }) {
 export const compare = (before, after, theirs) => get("/console/api/check", { body: { before, after, theirs: theirs ?? null } });
 
 /**
- * Writes a value if the node has the given version, and returns the new Stat.
- * @param {string} path @param {Uint8Array} data @param {number} version
+ * Writes a value if the node has the given revision, and returns the new Stat.
+ * @param {string} path @param {Uint8Array} data @param {Revision} revision
  * @returns {Promise<import("./noderead.js").Stat>}
  */
-export const save = (path, data, version) => get("/console/api/node/set", { body: { path, data: base64Of(data), version } });
+export const save = (path, data, { czxid, version }) =>
+  get("/console/api/node/set", { body: { path, data: base64Of(data), czxid, version } });
 
 /** @param {{format: string, line: number, text: string}} fault */
 const faultText = ({ format, line, text }) =>
   `The value is no longer valid ${format.toUpperCase()}${line ? ` (line ${line})` : ""}: ${visible(text)}`;
 
 /**
- * maxSize is the maximum size of a value in bytes. newer is the version that another client has saved in the meantime. onSaved receives the
- * new Stat, the saved bytes and the value that they replaced. If the node has been deleted, it can be recreated with acl.
- * @param {{path: string, start: Base, form: Form, typed?: string, maxSize: number, newer?: number,
- *   acl: import("./noderead.js").Grant[], onLeave: () => void, onCreated: () => void,
- *   onSaved: (stat: import("./noderead.js").Stat, bytes: Uint8Array, old: Base) => Promise<void>}} props
+ * maxSize is the maximum size of a value in bytes. newer is the state that another client has left in the meantime. onSaved receives the
+ * new Stat and the bytes that were replaced. If the node has been deleted, it can be recreated with acl. onReload closes the editor and
+ * shows the current value.
+ * @param {{path: string, start: Base, form: Form, typed?: string, maxSize: number, newer?: import("./noderead.js").Newer,
+ *   acl: import("./noderead.js").Grant[], onLeave: () => void, onReload: () => void,
+ *   onSaved: (stat: import("./noderead.js").Stat, old: Uint8Array) => Promise<void>}} props
  */
-export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave, onSaved, onCreated }) {
+export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave, onSaved, onReload }) {
   const [base, setBase] = useState(start);
   const how = useMemo(() => codec(base, form), [base, form]);
   const encoded = useMemo(() => base64Of(base.stored), [base]);
@@ -81,15 +90,14 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
   const [theirs, setTheirs] = useState(/** @type {Base | undefined} */ (undefined));
   const [discarding, setDiscarding] = useState(false);
   const [safe, setSafe] = useState(true);
-  const [gone, setGone] = useState(false);
   const field = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
   const dirty = text !== how.shown || !!file;
 
   useEffect(() => field.current?.focus(), [theirs]);
   useEffect(() => {
     if (text === how.shown) forget(path);
-    else setSafe(keep(path, { version: base.version, stored: encoded, form, text }));
-  }, [text, base]);
+    else setSafe(keep(path, { czxid: base.czxid, version: base.version, stored: encoded, acl, form, text }));
+  }, [text, base, JSON.stringify(acl)]);
   const fragile = !!file || (dirty && !safe); // all other edits survive a reload as a draft
   useEffect(() => {
     if (!fragile) return;
@@ -118,10 +126,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
     return () => clearTimeout(timer);
   }, [text, file, base]);
 
-  const conflict = async () => {
-    const now = await read(path, true);
-    setTheirs({ version: now.stat.version, stored: now.stored, value: now.value });
-  };
+  const conflict = async () => setTheirs(baseOf(await read(path, true)));
   const submit = async () => {
     if (busy || !dirty || theirs) return;
     setBusy(true);
@@ -129,13 +134,11 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
       const known = seen?.of === text ? seen : undefined;
       const { answer, data } = await look();
       if (answer.size > maxSize || (answer.fault && !known?.fault)) return; // show the problem; saving again overrides a syntax error
-      const stat = await save(path, data, base.version);
+      const stat = await save(path, data, base);
       forget(path);
-      await onSaved(stat, data, base);
+      await onSaved(stat, base.stored);
     } catch (problem) {
-      if (problem instanceof Failure && problem.stage) setError(problem);
-      else if (problem instanceof Failure && problem.status === 409) await conflict().catch(setError);
-      else if (problem instanceof Failure && problem.code === "NoNode") setGone(true);
+      if (problem instanceof Failure && problem.status === 409 && !problem.stage) await conflict().catch(setError);
       else setError(/** @type {Error} */ (problem));
     } finally {
       setBusy(false);
@@ -145,7 +148,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
     if ((event.ctrlKey || event.metaKey) && event.key === "s") {
       event.preventDefault();
       submit();
-    } else if (event.key === "Escape" && !discarding && !theirs) {
+    } else if (event.key === "Escape" && !theirs) {
       event.preventDefault();
       onLeave();
     }
@@ -155,7 +158,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
       const data = base64Of(file?.bytes ?? (await how.stored(text)));
       await get("/console/api/node/create", { body: { path, data, kind: "persistent", acl } });
       forget(path);
-      onCreated();
+      onReload();
     } catch (problem) {
       setError(/** @type {Error} */ (problem));
     }
@@ -167,7 +170,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
   const discard = () => {
     forget(path);
     setText(how.shown);
-    onLeave();
+    onReload();
   };
 
   if (theirs) {
@@ -177,15 +180,15 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
       setTheirs(undefined);
       setSeen(undefined);
     };
-    return html`<${Conflict} base=${base} mine=${text} theirs=${theirs} form=${form} onChoose=${goOn} />`;
+    return html`<${Conflict} base=${base} mine=${text} file=${file?.name} theirs=${theirs} form=${form} onChoose=${goOn} onYield=${discard} />`;
   }
   const large = seen && seen.size > maxSize;
   return html`<div class="edit">
     ${
-      newer !== undefined &&
+      newer?.stat &&
       !busy &&
-      newer !== base.version &&
-      html`<p class="notice warn" role="status">Another client saved version ${newer} while you were editing.
+      !sameRevision(newer.stat, base) &&
+      html`<p class="notice warn" role="status">Another client ${newer.stat.czxid === base.czxid ? `saved version ${newer.stat.version}` : "deleted and recreated the node"} while you were editing.
         <button type="button" class="link" onClick=${() => conflict().catch(setError)}>Compare</button></p>`
     }
     ${form === "file" && !file && html`<p>This binary or compressed value is too large to edit here. Upload a file to replace it.</p>`}
@@ -202,7 +205,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
     ${large && html`<p class="notice bad" role="alert">The value is too large (${bytes(seen.size)}). This server accepts up to ${bytes(maxSize)} (jute.maxbuffer).</p>`}
     ${!safe && html`<p class="notice warn">The draft is too large to store in the browser and will be lost if you reload this page.</p>`}
     ${
-      gone &&
+      newer?.gone &&
       html`<p class="notice warn" role="alert">The node was deleted while you were editing.
         <button type="button" class="link" onClick=${create}>Recreate it with this value</button></p>`
     }
@@ -219,7 +222,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
     ${
       discarding &&
       html`<${Ask} title="Discard your changes?" action="Discard" danger onYes=${discard} onNo=${() => setDiscarding(false)}>
-        <p>Your unsaved changes to <span class="mono">${visible(path)}</span> will be lost.</p>
+        <p>Your unsaved changes to <span class="mono">${visiblePath(path)}</span> will be lost.</p>
       <//>`
     }
   </div>`;

@@ -1,13 +1,31 @@
-// Drafts of unsaved edits. A draft survives navigation and reloads, and is lost when the tab closes.
+// Drafts of unsaved edits. A draft survives navigation and reloads, and ends at logout or when the tab closes.
 
 import { prefix as consolePrefix } from "../lib/route.js";
 
 /**
- * `stored` is the original value in base64, and `version` is its version.
- * @typedef {{version: number, stored: string, form: import("./edit.js").Form, text: string}} Draft
+ * `stored` is the original value in base64, of the node with that czxid and version. `acl` serves to recreate a deleted node.
+ * @typedef {{czxid: string, version: number, stored: string, acl: import("./noderead.js").Grant[], form: import("./edit.js").Form,
+ *   text: string}} Draft
  */
 
-const prefix = `troupe-draft${consolePrefix}:`;
+const prefix = `troupe-edit${consolePrefix}:`;
+const ownerKey = `troupe-editor${consolePrefix}`;
+
+/**
+ * The last save of each path, with the value that it replaced, for undo.
+ * @type {Map<string, {stat: import("./noderead.js").Stat, old: Uint8Array}>}
+ */
+export const saved = new Map();
+
+/** Discards the drafts and old values of the previous user. Those of an anonymous user survive a login. @param {string} name */
+export function claimDrafts(name) {
+  const owner = sessionStorage.getItem(ownerKey);
+  if (owner && owner !== name) {
+    for (const path of paths()) forget(path);
+    saved.clear();
+  }
+  sessionStorage.setItem(ownerKey, name);
+}
 
 /** @param {string} path @returns {Draft | undefined} */
 export function kept(path) {

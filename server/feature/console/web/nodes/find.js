@@ -1,8 +1,8 @@
 // Subtree search. The criteria are stored in the URL, and results appear while the search runs.
 
 import { lines } from "../lib/api.js";
-import { ago, bytes, count, noun, visible } from "../lib/format.js";
-import { go } from "../lib/route.js";
+import { ago, bytes, count, noun, visible, visiblePath } from "../lib/format.js";
+import { goSearch } from "../lib/route.js";
 import { Problem } from "../lib/widgets.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../vendor/preact.js";
 import { Rows } from "./find-rows.js";
@@ -49,6 +49,12 @@ export function useSearch(path, query) {
   });
   const running = useRef(/** @type {AbortController | undefined} */ (undefined));
   const fields = findFields.map((field) => query[field]);
+  const [round, setRound] = useState(0);
+  useEffect(() => {
+    const again = () => setRound((n) => n + 1);
+    addEventListener("find", again);
+    return () => removeEventListener("find", again);
+  }, []);
   useEffect(() => {
     /** @type {Found[]} */
     let found = [];
@@ -78,7 +84,7 @@ export function useSearch(path, query) {
       clearTimeout(timer);
       stop.abort();
     };
-  }, [path, ...fields]);
+  }, [path, round, ...fields]);
   return { ...state, stop: () => running.current?.abort() };
 }
 
@@ -98,7 +104,7 @@ export function Find({ query, below, search, onClose }) {
     event.preventDefault();
     const data = new FormData(/** @type {HTMLFormElement} */ (event.target));
     const fields = Object.fromEntries(findFields.map((field) => [field, String(data.get(field)).trim()]));
-    go(beside(query.path || below, below, fields));
+    goSearch(beside(query.path || below, below, fields));
   };
   const close = () => {
     stop();
@@ -133,7 +139,7 @@ export function Results({ query, below, search }) {
         key: one.path,
         href: toNodes({ path: one.path, in: below, ...criteria(query) }),
         name: one.path.split("/").map(spoken).join("/"),
-        title: `${visible(one.path)}\n${one.changed ? `changed ${ago(one.changed)}` : "built in"}`,
+        title: `${visiblePath(one.path)}\n${one.changed ? `changed ${ago(one.changed)}` : "built in"}`,
         content: result(one, below),
       })),
     [found, query.decode],

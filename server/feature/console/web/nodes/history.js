@@ -18,10 +18,10 @@ import { open } from "./value.js";
  * @typedef {{changes: Change[], more: boolean, reaches_time_ms: number, notes?: string[]}} Changes
  */
 
-/** @param {string} path @param {string} zxid @returns {Promise<import("./edit.js").Base>} */
-async function valueAt(path, zxid) {
+/** @param {string} path @param {string} zxid */
+export async function valueAt(path, zxid) {
   const stored = new Uint8Array(await (await ask("/history/value", { query: { path, zxid } })).arrayBuffer());
-  return { version: 0, stored, value: await open(stored, false) };
+  return { stored, value: await open(stored, false) };
 }
 
 /**

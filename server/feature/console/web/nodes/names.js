@@ -1,7 +1,7 @@
 // Displays node names, percent-decoded if the URL of the page has decode=1. Only the display changes: links, copied text and writes use
 // the stored name.
 
-import { visible } from "../lib/format.js";
+import { visible, visiblePath } from "../lib/format.js";
 import { go, here, to } from "../lib/route.js";
 import { html, useEffect } from "../vendor/preact.js";
 
@@ -22,7 +22,7 @@ const blanks = /(?! )[\p{Zs}\p{Default_Ignorable_Code_Point}]/gu;
 export function decoded(name) {
   if (!name.includes("%") || !decoding()) return undefined;
   try {
-    return visible(decodeURIComponent(name)).replace(blanks, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`);
+    return visiblePath(decodeURIComponent(name)).replace(blanks, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`);
   } catch {
     return undefined;
   }
@@ -37,7 +37,7 @@ export function encoded(text = "") {
 /** Returns a name as screen readers announce it. @param {string} name */
 export function spoken(name) {
   const text = decoded(name);
-  return text === undefined ? visible(name) : `${text} (decoded)`;
+  return text === undefined ? visiblePath(name) : `${text} (decoded)`;
 }
 
 /** Shortens a text in the middle, because names often differ only at the end. @param {string} text @param {number} max */
@@ -62,8 +62,11 @@ function wrappable(text) {
  */
 export function Name({ name, max = Number.POSITIVE_INFINITY }) {
   const text = decoded(name);
-  if (text === undefined) return html`<bdi dir="ltr">${wrappable(short(visible(name), max))}</bdi>`;
-  return html`<bdi dir="ltr" class="decoded" data-stored=${name} title=${`Decoded from ${visible(name)}`}>${wrappable(short(text, 3 * max))}</bdi>`;
+  if (text === undefined) {
+    const shown = visiblePath(name);
+    return html`<bdi dir="ltr" data-stored=${shown === visible(name) ? undefined : name}>${wrappable(short(shown, max))}</bdi>`;
+  }
+  return html`<bdi dir="ltr" class="decoded" data-stored=${name} title=${`Decoded from ${visiblePath(name)}`}>${wrappable(short(text, 3 * max))}</bdi>`;
 }
 
 /** Displays a path. It wraps between names, and within a name only if the name is longer than a line. @param {{path: string}} props */
@@ -90,7 +93,7 @@ export function DecodeSwitch() {
   </label>`;
 }
 
-/** Makes the browser copy the stored form of each decoded name in the selection, while the calling page is shown. */
+/** Makes the browser copy the stored form of each selected name that is decoded or has escaped spaces, while the calling page is shown. */
 export function useStoredCopies() {
   useEffect(() => {
     document.addEventListener("copy", copyStored);

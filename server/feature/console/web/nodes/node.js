@@ -1,13 +1,14 @@
 // The node details pane: the value and metadata of a node.
 
+import { Failure } from "../lib/api.js";
 import { CopyButton } from "../lib/copy.js";
-import { visible } from "../lib/format.js";
+import { visiblePath } from "../lib/format.js";
 import { to, usePlace } from "../lib/route.js";
 import { Problem } from "../lib/widgets.js";
 import { html, useEffect, useState } from "../vendor/preact.js";
 import { EditRights } from "./acl.js";
-import { Editor, formOf, save } from "./edit.js";
-import { forget, kept, paths } from "./editdraft.js";
+import { baseOf, Editor, formOf, sameRevision, save } from "./edit.js";
+import { forget, kept, paths, saved } from "./editdraft.js";
 import { History } from "./history.js";
 import { decoded, NodeLink, Path } from "./names.js";
 import { Create } from "./nodecreate.js";
@@ -19,10 +20,9 @@ import { bytesOf, open } from "./value.js";
 import { ValueView } from "./valueview.js";
 
 /**
- * The last save of each path, with the value that it replaced, for undo.
- * @type {Map<string, {version: number, old: import("./edit.js").Base}>}
+ * @typedef {{path: string, start: import("./edit.js").Base, form: import("./edit.js").Form, acl: import("./noderead.js").Grant[],
+ *   typed?: string}} Editing
  */
-const saved = new Map();
 
 /**
  * onChange is called after the user creates, deletes or changes a node in this pane.
@@ -30,74 +30,93 @@ const saved = new Map();
  */
 export function Node({ path, me, canWrite, onChange }) {
   const { node, error, newer, load, put } = useNode(path);
-  const [editing, setEditing] = useState(
-    /** @type {{path: string, start: import("./edit.js").Base, form: import("./edit.js").Form, typed?: string} | undefined} */ (undefined),
-  );
+  const [editing, setEditing] = useState(/** @type {Editing | undefined} */ (undefined));
   const [problem, setProblem] = useState(/** @type {Error | undefined} */ (undefined));
   const [dialog, setDialog] = useState("");
   const { query } = usePlace();
   const draft = kept(path);
   const edited = editing?.path === path ? editing : undefined;
-  const undo = node && saved.get(path)?.version === node.stat.version ? saved.get(path) : undefined;
+  const last = saved.get(path);
+  const undo = node && last && sameRevision(last.stat, node.stat) ? last : undefined;
 
   useEffect(() => {
     setProblem(undefined);
-    setDialog("");
+    setEditing(undefined); // the draft has the text from here on
   }, [path]);
+  useEffect(() => {
+    if (!node) setDialog("");
+  }, [!node]);
 
   const edit = async () => {
     try {
       if (draft) {
         const stored = bytesOf(draft.stored);
-        const start = { version: draft.version, stored, value: await open(stored, false) };
-        setEditing({ path, start, form: draft.form, typed: draft.text });
+        const start = { czxid: draft.czxid, version: draft.version, stored, value: await open(stored, false) };
+        setEditing({ path, start, form: draft.form, acl: draft.acl, typed: draft.text });
         return;
       }
       const now = await read(path, true);
       put(now);
-      const start = { version: now.stat.version, stored: now.stored, value: now.value };
-      setEditing({ path, start, form: formOf(start) });
+      setEditing({ path, start: baseOf(now), form: formOf(now), acl: now.acl });
     } catch (failure) {
       setProblem(/** @type {Error} */ (failure));
     }
   };
-  /** @param {import("./noderead.js").Stat} stat @param {Uint8Array} bytes @param {import("./edit.js").Base} old */
-  const done = async (stat, bytes, old) => {
-    saved.set(path, { version: stat.version, old });
-    if (node) put({ ...node, stat, stored: bytes, size: bytes.length, value: await open(bytes, false) });
+  /** @param {import("./noderead.js").Stat} stat @param {Uint8Array} old */
+  const done = async (stat, old) => {
+    saved.set(path, { stat, old });
+    await load(true);
     setEditing(undefined);
     setProblem(undefined);
     onChange();
   };
   /**
-   * Writes a value. The server rejects the write if the node no longer has the given version.
+   * Writes a value. The server rejects the write if the node no longer has the given revision.
    * @param {Uint8Array} bytes
-   * @param {number} version
+   * @param {import("./edit.js").Revision} revision
    */
-  const write = async (bytes, version) => {
-    const { stored, value } = await read(path, true);
-    await done(await save(path, bytes, version), bytes, { version, stored, value });
+  const write = async (bytes, revision) => {
+    const { stored } = await read(path, true);
+    await done(await save(path, bytes, revision), stored);
   };
-  const back = () => undo && write(undo.old.stored, undo.version).catch(setProblem);
+  const back = () => undo && write(undo.old, undo.stat).catch(setProblem);
   useKeys((event) => {
-    const inField = event.target instanceof Element && event.target.closest("input, textarea, select, dialog");
+    const inField = event.target instanceof Element && event.target.closest("input, textarea, select");
     if (!undo || edited || !canWrite || inField || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.key !== "z") return;
     event.preventDefault();
     back();
   });
 
-  if (!node) return html`<section class="card" aria-label="Node"><${Problem} error=${error} /></section>`;
-  const all = async () => (node.stored.length < node.size ? (await read(path, true)).stored : node.stored);
-  const past = query.show === "history";
-  const close = () => setDialog("");
   const changed = () => {
     load();
     onChange();
   };
-  const created = () => {
+  const reload = () => {
     setEditing(undefined);
     changed();
   };
+  const discard = () => {
+    forget(path);
+    changed();
+  };
+  const missing = error instanceof Failure && error.code === "NoNode";
+  const editor =
+    edited &&
+    html`<${Editor} key=${path} ...${edited} acl=${node?.acl ?? edited.acl} maxSize=${node?.most ?? Number.POSITIVE_INFINITY}
+    newer=${newer ?? (missing ? { gone: true } : node && { stat: node.stat })} onLeave=${() => setEditing(undefined)} onSaved=${done} onReload=${reload} />`;
+  const draftButtons =
+    draft &&
+    html`<button type="button" class="go" onClick=${edit}>Resume editing</button>
+    <button type="button" onClick=${discard}>Discard draft</button>`;
+  if (!node) {
+    return html`<section class="card node" aria-label="Node">
+      <${Problem} error=${problem ?? (missing && draft ? undefined : error)} />
+      ${editor || (draft && error && html`<p class="row"><span>You have an unsaved draft of this node.</span>${draftButtons}</p>`)}
+    </section>`;
+  }
+  const all = async () => (node.stored.length < node.size ? (await read(path, true)).stored : node.stored);
+  const past = query.show === "history";
+  const close = () => setDialog("");
   const button = (/** @type {string} */ name, /** @type {string} */ text, kind = "link") =>
     canWrite && html`<button type="button" class=${kind} onClick=${() => setDialog(name)}>${text}</button>`;
   const create = () => {
@@ -112,22 +131,13 @@ export function Node({ path, me, canWrite, onChange }) {
       <div class="title"><h2 class="mono"><${Path} path=${path} /></h2><${CopyButton} text=${path} what="path" /></div>
       <${Summary} node=${node} />
     </header>
-    ${path.split("/").some((name) => decoded(name) !== undefined) && html`<p class="dim stored">Stored as <span class="mono">${visible(path)}</span></p>`}
+    ${path.split("/").some((name) => decoded(name) !== undefined) && html`<p class="dim stored">Stored as <span class="mono">${visiblePath(path)}</span></p>`}
     <${Problem} error=${error ?? problem} />
-    ${newer && !edited && html`<${News} newer=${newer} onShow=${() => load()} />`}
+    ${newer && !edited && html`<${News} newer=${newer} czxid=${node.stat.czxid} onShow=${() => load()} />`}
     ${
-      edited
-        ? html`<${Editor} key=${path} path=${path} start=${edited.start} form=${edited.form} typed=${edited.typed} maxSize=${node.most}
-          newer=${newer?.stat?.version} acl=${node.acl} onLeave=${() => setEditing(undefined)} onSaved=${done} onCreated=${created} />`
-        : html`<${ValueView} path=${path} value=${node.value} size=${node.size} whole=${all} more=${() => load(true)}>
-          ${canWrite && html`<button type="button" class="go" onClick=${edit}>${draft ? "Resume editing" : "Edit"}</button>`}
-          ${
-            draft &&
-            html`<button type="button" onClick=${() => {
-              forget(path);
-              load();
-            }}>Discard draft</button>`
-          }
+      editor ||
+      html`<${ValueView} path=${path} value=${node.value} size=${node.size} whole=${all} more=${() => load(true)}>
+          ${draftButtons || (canWrite && html`<button type="button" class="go" onClick=${edit}>Edit</button>`)}
           ${undo && canWrite && html`<button type="button" title="Ctrl+Z" onClick=${back}>Undo save</button>`}
         <//>`
     }
@@ -138,17 +148,18 @@ export function Node({ path, me, canWrite, onChange }) {
       <a href=${to("nodes", { ...query, show: past ? undefined : "history" })}>${past ? "Hide history" : "History"}</a>
       ${path !== "/" && button("delete", "Delete this node", "link bad end")}
     </p>
-    ${past && html`<${History} key=${path} node=${node} canWrite=${canWrite} onWrite=${(/** @type {Uint8Array} */ bytes) => write(bytes, node.stat.version)} onChange=${changed} />`}
+    ${past && html`<${History} key=${path} node=${node} canWrite=${canWrite} onWrite=${(/** @type {Uint8Array} */ bytes) => write(bytes, node.stat)} onChange=${changed} />`}
     ${dialog === "create" && html`<${Create} parent=${node} onClose=${close} onChange=${changed} />`}
-    ${dialog === "delete" && html`<${Delete} path=${path} self=${node.self} onClose=${close} onChange=${onChange} />`}
+    ${dialog === "delete" && html`<${Delete} node=${node} onClose=${close} onChange=${onChange} onConflict=${load} />`}
     ${dialog === "rights" && html`<${EditRights} node=${node} onClose=${close} onDone=${changed} />`}
   </section>`;
 }
 
-/** @param {{newer: import("./noderead.js").Newer, onShow: () => void}} props */
-function News({ newer, onShow }) {
+/** @param {{newer: import("./noderead.js").Newer, czxid: string, onShow: () => void}} props */
+function News({ newer, czxid, onShow }) {
+  const change = newer.stat?.czxid === czxid ? `Changed to version ${newer.stat.version}.` : "The node has been deleted and recreated.";
   return html`<p class="notice warn" role="status">
-    ${newer.gone ? "The node has been deleted." : `Changed to version ${newer.stat?.version}.`}
+    ${newer.gone ? "The node has been deleted." : change}
     <button type="button" class="link" onClick=${onShow}>${newer.gone ? "Refresh" : "Show"}</button>
   </p>`;
 }

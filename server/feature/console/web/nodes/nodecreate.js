@@ -1,7 +1,7 @@
 // Creates a child of a node.
 
 import { get } from "../lib/api.js";
-import { visible } from "../lib/format.js";
+import { visiblePath } from "../lib/format.js";
 import { go } from "../lib/route.js";
 import { Ask, Problem } from "../lib/widgets.js";
 import { html, useRef, useState } from "../vendor/preact.js";
@@ -46,7 +46,7 @@ export function Create({ parent, onClose, onChange }) {
       setBusy(false);
     }
   };
-  return html`<${Ask} title=${`Create a node below ${visible(parent.path)}`} action="Create" busy=${busy} onYes=${yes} onNo=${onClose}>
+  return html`<${Ask} title=${`Create a node below ${visiblePath(parent.path)}`} action="Create" busy=${busy} onYes=${yes} onNo=${onClose}>
     <div class="form" ref=${box}>
       <label>Name <input name="name" class="mono" autofocus autocomplete="off" spellcheck=${false} /></label>
       <label>Value <textarea name="value" rows="4" spellcheck=${false}></textarea></label>
@@ -58,7 +58,7 @@ export function Create({ parent, onClose, onChange }) {
       ${
         !isOpen(parent.acl) &&
         html`<label>ACL <select name="acl">
-          ${!masked && html`<option value="parent">same as ${visible(parent.path)}: ${inWords(parent.acl).join("; ")}</option>`}
+          ${!masked && html`<option value="parent">same as ${visiblePath(parent.path)}: ${inWords(parent.acl).join("; ")}</option>`}
           <option value="open">everyone may do everything</option>
         </select></label>`
       }

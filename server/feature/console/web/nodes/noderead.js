@@ -7,7 +7,7 @@ import { bytesOf, open } from "./value.js";
 /**
  * The response of /console/api/node. `data` is base64, zxids and session IDs are hex (0x…), and times are milliseconds since 1970.
  * @typedef {{path: string, data: string | null, size: number, stat: Stat, acl: Grant[], kind: "persistent" | "ephemeral" | "container" | "ttl",
- *   ttl?: number, made: number, most: number, self: string, later: number, warnings?: string[]}} NodeAnswer
+ *   ttl?: number, made: number, most: number, later: number, warnings?: string[]}} NodeAnswer
  * @typedef {{czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number, cversion: number, aversion: number,
  *   owner?: string, children: number}} Stat
  * @typedef {{scheme: string, id: string, perms: string}} Grant
@@ -37,7 +37,8 @@ const pause = 1000; // milliseconds between polls, which limits the load from a 
 const afterFailure = 5000;
 
 /**
- * Reads a node and watches it for changes while the page is visible. The returned node is not refreshed until load is called.
+ * Reads a node and watches it for changes while the page is visible. Its ACL and children are kept current. Its value
+ * stays until load is called, so that a write refers to the value that the user has seen.
  * @param {string} path
  * @returns {{node?: Read, error?: Error, newer?: Newer, load: (whole?: boolean) => Promise<void>, put: (node: Read) => void}}
  */
@@ -77,27 +78,46 @@ export function useNode(path) {
   useEffect(() => {
     if (!known && !missing) return;
     const stop = new AbortController();
-    follow(path, known ?? "", stop.signal, setNewer);
+    const shown = current.node;
+    follow(path, shown?.stat, stop.signal, async (now) => {
+      setNewer(now);
+      const { stat } = now;
+      if (!shown && stat) return load();
+      if (!shown || stat?.czxid !== shown.stat.czxid || (stat.pzxid === shown.stat.pzxid && stat.aversion === shown.stat.aversion)) return;
+      const fresh = await read(path, false, stop.signal);
+      if (!stop.signal.aborted && fresh.stat.czxid === shown.stat.czxid) setState({ path, node: withValueOf(shown, fresh) });
+    }).catch(() => (stop.signal.aborted ? undefined : load()));
     return () => stop.abort();
-  }, [path, known, missing]);
+  }, [path, current.node, missing]);
   const other = newer && (newer.gone ? !missing : newer.stat?.mzxid !== known);
   return { ...current, newer: other ? newer : undefined, load, put };
 }
 
-/** @param {string} path @param {string} mzxid @param {AbortSignal} signal @param {(newer: Newer) => void} tell */
-async function follow(path, mzxid, signal, tell) {
-  while (!signal.aborted) {
+/** Returns a fresh node with the value of an older one. @param {Read} old @param {Read} fresh @returns {Read} */
+function withValueOf({ stored, value, size, later, stat: { mzxid, mtime, version } }, fresh) {
+  return { ...fresh, stored, value, size, later, stat: { ...fresh.stat, mzxid, mtime, version } };
+}
+
+/**
+ * Calls tell with each new state of a node. It fails if the user may no longer read the node.
+ * @param {string} path @param {Stat | undefined} stat @param {AbortSignal} signal @param {(newer: Newer) => Promise<void>} tell
+ */
+async function follow(path, stat, signal, tell) {
+  for (let delay = pause; !signal.aborted;) {
+    await new Promise((done) => setTimeout(done, delay));
     await seen(signal);
-    /** @type {Newer | undefined} */
-    const now = await get("/console/api/node/wait", { query: { path, mzxid }, signal: whileSeen(signal) }).catch(() => undefined);
     if (signal.aborted) return;
-    if (!now && document.hidden) continue;
-    const is = now?.stat?.mzxid ?? "";
-    if (now && is !== mzxid) {
-      tell(now);
-      mzxid = is;
+    try {
+      const query = { path, mzxid: stat?.mzxid, pzxid: stat?.pzxid, aversion: stat?.aversion };
+      /** @type {Newer} */
+      const now = await get("/console/api/node/wait", { query, signal: whileSeen(signal) });
+      if (!signal.aborted) await tell(now);
+      stat = now.stat;
+      delay = pause;
+    } catch (error) {
+      if (error instanceof Failure && error.code === "NoAuth") throw error;
+      delay = document.hidden ? 0 : afterFailure;
     }
-    await new Promise((done) => setTimeout(done, now ? pause : afterFailure));
   }
 }
 

@@ -1,7 +1,7 @@
 // The sessions related to a node: the author of its value, its owner, and its watchers.
 
 import { Failure, get } from "../lib/api.js";
-import { identities, noun, span, visible } from "../lib/format.js";
+import { identities, noun, span, visible, visiblePath } from "../lib/format.js";
 import { to } from "../lib/route.js";
 import { useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
@@ -64,15 +64,15 @@ export function Watchers({ node }) {
   );
   if (!value) return null;
   /** @type {Client[]} */
-  const others = value.watchers.filter((/** @type {Client} */ one) => one.session !== node.self);
+  const watchers = value.watchers;
   const more = value.total - value.watchers.length; // watchers omitted from the response
-  const total = new Set(others.map((one) => one.session)).size + more;
+  const total = new Set(watchers.map((one) => one.session)).size + more;
   const missing = value.missing.map((/** @type {{member: number}} */ one) => `server ${one.member} did not respond`).join(", ");
-  const list = html`<ul class="plain">${others
+  const list = html`<ul class="plain">${watchers
     .slice(0, 100)
     .map(
       (one) =>
-        html`<li>${from(one)}, session <${Session} id=${one.session} /> <span class="dim">${one.kinds?.join(", ")}${one.path !== node.path && ` on ${visible(one.path ?? "")}`}</span></li>`,
+        html`<li>${from(one)}, session <${Session} id=${one.session} /> <span class="dim">${one.kinds?.join(", ")}${one.path !== node.path && ` on ${visiblePath(one.path ?? "")}`}</span></li>`,
     )}</ul>`;
   return html`<dt>Watched by</dt>
     <dd>${total ? html`<details><summary>${noun(total, "client")}</summary>${list}</details>` : "no clients"} ${missing && html`<span class="warn">${missing}</span>`}</dd>`;

@@ -9,7 +9,7 @@ import { Failure, lines } from "../lib/api.js";
  * @param {(nodes: number) => void} seen
  */
 export async function work(path, options, seen) {
-  /** @type {{seen?: number, done?: boolean, result?: any, failure?: {error: string, code?: string}} | undefined} */
+  /** @type {{seen?: number, done?: boolean, result?: any, failure?: {error: string, code?: string, stage?: string}} | undefined} */
   let last;
   await lines(
     path,
@@ -19,7 +19,7 @@ export async function work(path, options, seen) {
     },
     options,
   );
-  if (last?.failure) throw new Failure(500, last.failure.error, last.failure.code);
+  if (last?.failure) throw new Failure(500, last.failure.error, last.failure.code, last.failure.stage);
   if (!last?.done) throw new Failure(0, "The connection to the server was lost before the operation finished.");
   return last.result;
 }

@@ -3,7 +3,7 @@
 // One branch is the listed one: the filter and the page in the URL apply to it. Every other branch shows one page, and becomes the listed
 // branch when the user pages through it.
 
-import { ago, bytes, count, identities, noun, visible } from "../lib/format.js";
+import { ago, bytes, count, identities, noun, visible, visiblePath } from "../lib/format.js";
 import { html, useMemo } from "../vendor/preact.js";
 import { Name, spoken, toNodes } from "./names.js";
 import { useTreeKeys } from "./tree-keys.js";
@@ -98,7 +98,7 @@ function Branch({ id, path, level, shared }) {
  */
 function noteOf(path, list, error, above, shared) {
   if (error?.code === "NoAuth") {
-    const refusal = `You do not have permission to list the children of ${visible(path)}.`;
+    const refusal = `You do not have permission to list the children of ${visiblePath(path)}.`;
     const users = identities(shared.users) || "none";
     return above ? refusal : `${refusal} Your identities: ${users}. To use another one, click “log in” at the top of the page.`;
   }
@@ -108,7 +108,7 @@ function noteOf(path, list, error, above, shared) {
   if (list.sorted < 1)
     return `The server is still sorting ${noun(Math.round(list.total * (1 - list.sorted)), "name")}. This list is incomplete.`;
   if (list.children.length) return "";
-  if (list.prefix) return `No child name starts with “${visible(list.prefix)}”.`;
+  if (list.prefix) return `No child name starts with “${visiblePath(list.prefix)}”.`;
   return list.total ? "No children on this page." : "No children.";
 }
 
@@ -127,5 +127,5 @@ function titleOf(child) {
     child.changed ? `changed ${ago(child.changed)}` : "built in",
   ];
   if (child.owner) facts.push(`owned by session ${child.owner}`);
-  return `${visible(child.name)}\n${facts.join(" · ")}`;
+  return `${visiblePath(child.name)}\n${facts.join(" · ")}`;
 }

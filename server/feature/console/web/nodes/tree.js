@@ -1,7 +1,7 @@
 // The card around the tree: the path, the filter and the paging of the listed branch.
 
 import { get } from "../lib/api.js";
-import { count, noun, visible } from "../lib/format.js";
+import { count, noun, visiblePath } from "../lib/format.js";
 import { go } from "../lib/route.js";
 import { Problem, useAnswer } from "../lib/widgets.js";
 import { html, useEffect, useRef, useState } from "../vendor/preact.js";
@@ -53,11 +53,12 @@ export function Tree({ query, shared, onSearch }) {
 export function Missing({ path }) {
   const { value } = useAnswer((signal) => get("/console/api/nearest", { query: { path }, signal }), [path]);
   return html`<div role="alert">
-    <h1>Node <span class="mono">${visible(path)}</span> does not exist</h1>
+    <h1>Node <span class="mono">${visiblePath(path)}</span> does not exist</h1>
     ${
       value &&
       html`<p>It was deleted or never existed. The nearest existing ancestor is <${NodeLink} path=${value.path} />.${" "}
-      <a href=${toNodes({ path: value.path, show: "history" })}>Open its history</a> to find and restore deleted nodes.</p>`
+      <a href=${toNodes({ path: value.path, show: "history" })}>Open its history</a> to find and restore deleted nodes, or${" "}
+      <a href=${toNodes({ path, show: "deleted" })}>show this one before its deletion</a>.</p>`
     }
   </div>`;
 }

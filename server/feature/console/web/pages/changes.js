@@ -1,7 +1,7 @@
 // The Changes page: live node changes, and the custom stages that can reject or delay writes.
 
 import { Value } from "../changes/difference.js";
-import { useChanges } from "../changes/follow.js";
+import { maxChanges, useChanges } from "../changes/follow.js";
 import { Stages } from "../changes/stages.js";
 import { count, identities, noun, time, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
@@ -19,7 +19,11 @@ export function Changes({ query }) {
   const [paused, setPaused] = useState(false);
   const { list, seen, leftOut, hidden, waiting, connected, error, clear } = useChanges(path, paused);
   useStoredCopies();
-  const shown = query.kind ? list.filter((change) => change.gap || change.change === query.kind) : list;
+  const shown = list.filter((change) => !query.kind || change.gap || change.change === query.kind).slice(0, maxChanges);
+  const absent =
+    seen + hidden > 0
+      ? "None of the changes so far is listed with these settings."
+      : "Nothing has changed since this list was opened or cleared.";
   const move = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     const typed = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("path")).trim();
@@ -48,7 +52,7 @@ export function Changes({ query }) {
           ${noun(seen, "change")}${leftOut > 0 && html`, ${count(leftOut)} not shown (rate too high)`}
         </span>
       </form>
-      ${shown.length > 0 ? html`<${Table} list=${shown} />` : html`<p class="dim">Nothing has changed since this page was opened.</p>`}
+      ${shown.length > 0 ? html`<${Table} list=${shown} />` : html`<p class="dim">${absent}</p>`}
       <${Hidden} count=${hidden} what="change" />
     </section>
     <${Stages} />`;

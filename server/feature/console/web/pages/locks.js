@@ -3,7 +3,7 @@
 import { From, Missings, SessionLink } from "../clients/client.js";
 import { EndSession } from "../clients/end.js";
 import { get } from "../lib/api.js";
-import { ago, count, noun, span, visible } from "../lib/format.js";
+import { ago, count, noun, span, visible, visiblePath } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
 import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useRef } from "../vendor/preact.js";
@@ -37,7 +37,7 @@ function All({ filter }) {
       <div class="row tools">
         <input type="search" aria-label="Filter locks" placeholder="Part of a path" value=${filter}
           onInput=${(/** @type {any} */ event) => go(to("locks", { filter: event.target.value }), true)} />
-        ${/^\/.*[^/]$/.test(filter) && html`<a href=${to("locks", { path: filter })}>Show the holders and waiters of ${visible(filter)}</a>`}
+        ${/^\/.*[^/]$/.test(filter) && html`<a href=${to("locks", { path: filter })}>Show the holders and waiters of ${visiblePath(filter)}</a>`}
       </div>
       ${
         found &&
@@ -55,7 +55,7 @@ function Lines({ lines }) {
     <thead><tr><th>Path</th><th class="n">Queue length</th><th>Held by</th><th>Oldest entry</th></tr></thead>
     <tbody>${lines.map(
       (line) => html`<tr key=${line.path}>
-        <td class="what lock-node"><a class="mono" href=${to("locks", { path: line.path })}>${visible(line.path)}</a> <span class="dim">${line.recipe}</span></td>
+        <td class="what lock-node"><a class="mono" href=${to("locks", { path: line.path })}>${visiblePath(line.path)}</a> <span class="dim">${line.recipe}</span></td>
         <td class="n" data-name="Queue length">${count(line.length)}</td>
         <td class="what">${line.recipe === "sequence" && html`<div class="dim">no known recipe; the first entry is:</div>`}${line.places.slice(0, 3).map((place) => html`<div><${Who} place=${place} /></div>`)}${line.places.length > 3 && "and others"}</td>
         <td>${ago(line.oldest_ms)}</td>
@@ -119,7 +119,7 @@ function Places({ line, canWrite, onEnd }) {
         (place, i) => html`<tr key=${place.name}>
           <td class="n">${i + 1}</td>
           ${!work && html`<td>${state(place)}</td><td class="what"><${Who} place=${place} /></td>`}
-          <td class="what lock-node"><${PathLink} path=${line.path === "/" ? `/${place.name}` : `${line.path}/${place.name}`}>${visible(place.name)}<//></td>
+          <td class="what lock-node"><${PathLink} path=${line.path === "/" ? `/${place.name}` : `${line.path}/${place.name}`}>${visiblePath(place.name)}<//></td>
           <td>${ago(place.created_ms)}</td>
           ${!work && html`<td class="n" data-name="Expires in">${place.client?.left_ms == null ? "–" : span(place.client.left_ms)}</td>`}
           ${canWrite && !work && html`<td>${place.client && html`<${EndSession} id=${place.session} onEnd=${onEnd} />`}</td>`}

@@ -1,7 +1,9 @@
 // The Nodes page. The narrow column holds the tree or the search form, and the wide column the search results and the selected node.
 
 import { go } from "../lib/route.js";
+import { kept } from "../nodes/editdraft.js";
 import { Find, Results, useSearch } from "../nodes/find.js";
+import { DeletedTree } from "../nodes/historydeleted.js";
 import { toNodes, useStoredCopies } from "../nodes/names.js";
 import { Node } from "../nodes/node.js";
 import { Missing, Tree } from "../nodes/tree.js";
@@ -10,7 +12,15 @@ import { searches, useExpanded } from "../nodes/tree-place.js";
 import { html, useEffect, useState } from "../vendor/preact.js";
 
 /** @param {import("../app.js").PageProps} props */
-export function Nodes({ query, me, canWrite }) {
+export function Nodes(props) {
+  const { query, canWrite } = props;
+  useStoredCopies();
+  if (query.show === "deleted") return html`<${DeletedTree} path=${query.path || "/"} query=${query} canWrite=${canWrite} />`;
+  return html`<${LiveNodes} ...${props} />`;
+}
+
+/** @param {import("../app.js").PageProps} props */
+function LiveNodes({ query, me, canWrite }) {
   const path = query.path || "/";
   const [round, setRound] = useState(0);
   const [opened, setOpened] = useState(false); // the search form is open, but no search has been submitted
@@ -18,7 +28,6 @@ export function Nodes({ query, me, canWrite }) {
   const searching = opened || asked;
   const listed = useChildren(searching ? undefined : query, round);
   const expanded = useExpanded(query);
-  useStoredCopies();
   useEffect(() => {
     document.addEventListener("keydown", toFilter);
     return () => document.removeEventListener("keydown", toFilter);
@@ -32,9 +41,10 @@ export function Nodes({ query, me, canWrite }) {
     setOpened(false);
     if (asked) go(toNodes({ path }));
   };
+  const pane = html`<${Node} path=${path} me=${me} canWrite=${canWrite} onChange=${() => setRound((n) => n + 1)} />`;
   // Replace the page only if no list was loaded. After that, the user may be editing the node in the right pane.
   if (!searching && !listed.busy && listed.error?.code === "NoNode" && !listed.list)
-    return html`<section class="card"><${Missing} path=${query.in || path} /></section>`;
+    return html`<section class="card"><${Missing} path=${query.in || path} /></section>${kept(path) && pane}`;
   const shared = { path, folder: listed.list?.path ?? (query.in || path), listed, round, users: me.users, expanded };
   return html`<div class="two nodes">
     ${
@@ -44,7 +54,7 @@ export function Nodes({ query, me, canWrite }) {
     }
     <div class="details">
       ${asked && html`<${Results} query=${query} below=${below} search=${search} />`}
-      <${Node} path=${path} me=${me} canWrite=${canWrite} onChange=${() => setRound((n) => n + 1)} />
+      ${pane}
     </div>
   </div>`;
 }

@@ -2,10 +2,10 @@
 
 import { latency } from "../clients/client.js";
 import { lines } from "../lib/api.js";
-import { time, visible } from "../lib/format.js";
+import { time, visible, visiblePath } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
 import { PathLink, Problem } from "../lib/widgets.js";
-import { html, useEffect, useState } from "../vendor/preact.js";
+import { html, useEffect, useRef, useState } from "../vendor/preact.js";
 
 /**
  * The events of the route /trace. The page adds the number.
@@ -88,7 +88,7 @@ export function Trace({ query }) {
       events.length > 0 &&
       html`<section class="card scroll trace-requests" aria-label="Requests"><table>
         <thead><tr><th>Time</th><th>Request</th><th>Result</th><th class="n">Duration</th><th>User</th><th>Address</th></tr></thead>
-        <tbody>${events.map((event) => html`<${Row} key=${event.number} event=${event} onChoose=${() => setChosen(event)} />`)}</tbody>
+        <tbody>${events.map((event) => html`<${Row} key=${event.number} event=${event} onChoose=${() => setChosen({ ...event })} />`)}</tbody>
       </table></section>`
     }`;
 }
@@ -113,14 +113,18 @@ function Row({ event, onChoose }) {
 
 /** @param {{request: Traced}} props */
 function Waterfall({ request }) {
+  const card = useRef(/** @type {HTMLElement | null} */ (null));
+  useEffect(() => {
+    card.current?.scrollIntoView({ block: "nearest" });
+  }, [request]);
   const steps = request.steps ?? [];
   const width = Math.max(1, request.duration_us, ...steps.map((step) => step.start_us + step.work_us));
   const percent = (/** @type {number} */ us) => (100 * us) / width;
   const cell = (/** @type {number} */ us) => html`<td class=${percent(us) < 1 ? "n dim" : "n"}>${latency(us)}</td>`;
   const peer = (/** @type {Step} */ step) => (step.peer ? ` ${step.actor === "learner handler" ? "for" : "from"} ${step.peer}` : "");
-  return html`<section class="card scroll trace-waterfall" aria-label="Steps">
+  return html`<section class="card scroll trace-waterfall" ref=${card} aria-label="Steps">
     <header>
-      <h2>${visible(`${request.operation} ${request.path ?? ""}`)}</h2>
+      <h2>${visible(request.operation)} ${visiblePath(request.path ?? "")}</h2>
       <span class="dim">${latency(request.duration_us)}; light bars are waiting, dark bars are working, and the line is the reply</span>
     </header>
     ${request.text && html`<p class="warn">Incomplete: ${visible(request.text)}.</p>`}
