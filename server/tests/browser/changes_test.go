@@ -4,6 +4,7 @@ package browser
 
 import (
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -36,4 +37,21 @@ func TestChangesAppearAsTheyAreMade(t *testing.T) {
 	s.see("1 new while paused")
 	s.click("Resume")
 	s.see("/app/later")
+}
+
+// TestChangesFilterBeforeTheirLimit looks for one deletion among more writes than the server sends at once, or the page keeps.
+func TestChangesFilterBeforeTheirLimit(t *testing.T) {
+	s := open(t, servertest.Options{})
+	c := s.connect()
+	s.create(c, "/rare", "", "/busy", "")
+	s.visit("/console/changes?kind=deleted")
+	s.see("live")
+	writes := slices.Repeat([]client.Op{client.SetOp("/busy", nil, client.AnyVersion)}, 1000)
+	_, err := c.Multi(t.Context(), append([]client.Op{client.DeleteOp("/rare", client.AnyVersion)}, writes...)...)
+	s.must(err)
+	s.see("1,001 changes")
+	_, err = c.Multi(t.Context(), writes...)
+	s.must(err)
+	s.see("2,001 changes")
+	s.see("/rare")
 }

@@ -50,3 +50,16 @@ func TestStoppedSearch(t *testing.T) {
 	s.await("window.gaveUp")
 	s.see("a")
 }
+
+func TestSearchRunsAgain(t *testing.T) {
+	s := open(t, servertest.Options{})
+	c := s.connect()
+	s.visit("/console/nodes?find=task")
+	s.see("0 found in 4 nodes")
+	s.create(c, "/task-1", "")
+	s.click("Search")
+	s.see("1 found")
+	s.create(c, "/task-2", "")
+	s.fill("Go to a path or search for a name", "task"+kb.Enter)
+	s.see("2 found")
+}

@@ -113,3 +113,12 @@ func TestPagesWithoutAQuorum(t *testing.T) {
 	s.Members[1].Start()
 	s.await(`!document.body.innerText.includes("no quorum")`)
 }
+
+func TestNavigationFitsAPhone(t *testing.T) {
+	s := open(t, servertest.Options{})
+	s.visit("/console/locks")
+	for _, width := range []int64{320, 360, 390} {
+		do(s.tab, "set the size", chromedp.EmulateViewport(width, 800))
+		s.await(fmt.Sprintf(`(e => innerWidth === %d && e?.scrollWidth <= e?.clientWidth)(document.querySelector(".top nav"))`, width))
+	}
+}

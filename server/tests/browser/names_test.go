@@ -85,3 +85,14 @@ func TestResultsUseTheWideColumn(t *testing.T) {
 	s.await(`document.querySelector(".results").offsetWidth > 1.5 * document.querySelector("form.find").offsetWidth`)
 	s.await(`[...document.querySelectorAll(".results bdi")].every(name => name.getClientRects().length === 1)`)
 }
+
+func TestSpacesInNamesAreVisible(t *testing.T) {
+	s := open(t, servertest.Options{})
+	s.create(s.connect(), "/a b", "", "/a  b", "", "/a b ", "")
+	s.visit("/console/nodes?path=" + url.QueryEscape("/a b "))
+	s.seeIn(".node h2", `/a b\u{20}`)
+	s.seeIn(".branches", `a\u{20}\u{20}b`)
+	if got := s.copied(".node h2"); got != "/a b " {
+		t.Errorf("the copied path is %q", got)
+	}
+}

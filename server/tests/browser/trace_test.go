@@ -30,3 +30,20 @@ func TestTraceShowsAWaterfall(t *testing.T) {
 		row.querySelector(".working").getBoundingClientRect().width > 0)`)
 	s.await(`!/secret value|\/other/.test(document.body.innerText) && !document.querySelector("main i")`)
 }
+
+func TestSelectedTraceIsScrolledIntoView(t *testing.T) {
+	s := open(t, servertest.Options{})
+	c := s.connect()
+	s.visit("/console/trace?path=/n")
+	s.click("Start")
+	s.see("Tracing all members")
+	s.create(c, "/n", "")
+	for range 60 {
+		s.set(c, "/n", "")
+	}
+	s.create(c, "/n/last", "")
+	s.see("/n/last")
+	s.click("Stop")
+	s.await(`(e => (e.scrollIntoView(), e.click(), true))([...document.querySelectorAll(".trace-requests button")].at(-1))`)
+	s.await(`(box => box?.top > -1 && box.top < innerHeight)(document.querySelector(".trace-waterfall")?.getBoundingClientRect())`)
+}
