@@ -1,5 +1,5 @@
 // Package provision implements `troupe init` and `troupe cert`, which write the configuration, certificates and secrets of a secure
-// ensemble. Neither command uses the network. Directory reads those files for `troupe apply`.
+// ensemble. Neither command contacts a host. Directory reads those files for `troupe apply`.
 //
 // Invariants:
 //
