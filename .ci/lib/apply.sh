@@ -36,6 +36,8 @@ deploy() {
 
 renew_host() { power_off "$1" 2>/dev/null || true; create_host "$1"; }
 
+install_by_hand() { on "$1" sh -c 'cat >/tmp/troupe.deb && dpkg --install /tmp/troupe.deb' <"$2" >/dev/null; } # host package
+
 # interrupt kills troupe apply before its first change of a host, then during it, then before the second, and so on. Before each round,
 # it calls a function that makes the directory differ. The next run must complete the plan.
 interrupt() { # function argument...
@@ -83,13 +85,14 @@ next_host() {
 	old=zk$((4 - $1 % 2)) new=zk$((3 + $1 % 2))
 	rm -rf "prod/$new"
 	renew_host $new
+	install_by_hand $new troupe.deb # so that no run uploads it
 	init $new --replace $old
 }
 next_lost_host() { next_host "$1"; power_off "$old"; }
 
 scenario_interrupted_upgrade() { deploy; interrupt next_package --package troupe.deb; }
-scenario_interrupted_loss() { deploy; interrupt next_lost_host --package troupe.deb; }
-scenario_interrupted_replacement() { deploy; interrupt next_host --package troupe.deb; }
+scenario_interrupted_loss() { deploy; interrupt next_lost_host; }
+scenario_interrupted_replacement() { deploy; interrupt next_host; }
 scenario_interrupted_setting() { deploy; interrupt next_setting; }
 scenario_interrupted_deployment() { interrupt empty_hosts --package troupe.deb; }
 
@@ -243,7 +246,7 @@ scenario_last_release() {
 	build_package "$CI_TEMP/troupe-$RELEASE" old.deb '' "$CI_TEMP/source-$RELEASE"
 	"$CI_TEMP/troupe-$RELEASE" init zk1 zk2 zk3 --out prod >/dev/null
 	for host in zk1 zk2 zk3; do
-		on $host sh -c 'cat >/tmp/old.deb && dpkg --install /tmp/old.deb' <old.deb
+		install_by_hand $host old.deb
 		tar -C prod/$host -cf - . | on $host sh -c 'tar -C /etc/troupe -xf - && chown -R troupe: /etc/troupe && systemctl enable --now troupe'
 	done
 	log_in
