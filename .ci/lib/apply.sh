@@ -149,8 +149,20 @@ scenario_conflicts() {
 	expect_exit 1 'would start an empty ensemble' moved --yes --package troupe.deb
 
 	init --set dataDir=/var/lib/troupe/other
-	expect_exit 1 'would restart without its data' prod --yes
+	expect_exit 1 'would start without its data' prod --yes
 	check_session
+	for host in zk1 zk2 zk3; do on $host systemctl stop troupe; done
+	expect_exit 1 'would start without its data' prod --yes
+	for host in zk1 zk2 zk3; do on $host mv /var/lib/troupe/{data,other}; done
+	apply
+	await troupe cli stat /held
+
+	on zk1 install -d -o troupe /srv/backups
+	init zk1 --set backup.dir=/srv/backups
+	expect_exit 1 'cannot write to /srv/backups' prod --yes
+	printf '[Service]\nReadWritePaths=/srv/backups\n' | on zk1 install -D /dev/stdin /etc/systemd/system/troupe.service.d/share.conf
+	on zk1 systemctl daemon-reload
+	apply
 }
 
 scenario_failures() {
@@ -202,7 +214,7 @@ scenario_failures() {
 scenario_outages() {
 	init zk1 zk2 zk3
 	echo another-token-that-is-long-enough >prod/zk2/join-token
-	expect_exit 1 'shows no quorum' prod --yes --package troupe.deb --wait 10s
+	expect_exit 1 'has no quorum' prod --yes --package troupe.deb --wait 10s
 	cp prod/{zk1,zk2}/join-token
 	power_off zk3
 	create_host zk4
@@ -211,6 +223,7 @@ scenario_outages() {
 	rm -r prod/zk3
 	create_host zk3
 	init zk3 --replace zk4
+	for file in prod/*/join-token; do echo a-new-token-that-is-long-enough >"$file"; done
 	apply --package troupe.deb
 	log_in
 
@@ -235,6 +248,13 @@ scenario_outages() {
 		nft delete table ip lab
 	done
 
+	nft 'add table ip lab; add chain ip lab out { type filter hook output priority 0; }; add rule ip lab out tcp dport { 2281, 8080 } reject'
+	for host in zk1 zk2 zk3; do on $host sh -c 'echo AllowTcpForwarding no >>/etc/ssh/sshd_config && systemctl restart lab'; done
+	init --set maxCnxns=77
+	expect_exit 1 'administratively prohibited' prod --yes --wait 10s
+	expect 'the hosts that were changed without contact to the ensemble' "$(hosts_with maxCnxns=77)" ''
+	nft delete table ip lab
+
 	printf '[Service]\nEnvironmentFile=/etc/default/troupe\n' | on zk1 install -D /dev/stdin /etc/systemd/system/troupe.service.d/env.conf
 	on zk1 sh -c 'echo KEY=new >/etc/default/troupe && systemctl daemon-reload'
 	troupe roll --yes
@@ -253,6 +273,8 @@ scenario_last_release() {
 	await has_voters 3
 	hold_session
 	expect_exit 0 'the hosts match' prod --dry-run --package old.deb
+	build_package "$CI_TEMP/troupe-$RELEASE" other-unit.deb
+	expect_exit 1 'install the package' prod --dry-run --package other-unit.deb
 	local package
 	for package in troupe.deb old.deb; do
 		apply --package $package

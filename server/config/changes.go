@@ -86,6 +86,21 @@ func (v Values) Paths(dir string) map[string]bool {
 	return paths
 }
 
+// Outputs returns the paths to which the systemd service would write with these settings, by key.
+func (v Values) Outputs() map[string]string {
+	outputs := map[string]string{}
+	for key, value := range v {
+		switch base := serviceDir(key); {
+		case base == "" || value == "" || strings.Contains(value, "://"):
+		case path.IsAbs(value):
+			outputs[key] = path.Clean(value)
+		default:
+			outputs[key] = path.Join(base, value)
+		}
+	}
+	return outputs
+}
+
 // WatchFiles reads the files that a server uses only when it starts. The returned function names those that have changed since then, and
 // blocks while their disk hangs.
 func (c *Config) WatchFiles() (changed func() []string) {

@@ -48,7 +48,9 @@ func connectTo(ctx context.Context, cmd *cobra.Command, dir *provision.Directory
 		servers = append(servers, clientPorts...)
 		for _, address := range blocked(ctx, h, append(clientPorts, h.adminAddress())) {
 			_, port, _ := net.SplitHostPort(address)
-			routes[address] = func() (net.Conn, error) { return tunnel(h.Name, net.JoinHostPort(cmp.Or(h.Listen, "localhost"), port)) }
+			routes[address] = func() (net.Conn, error) {
+				return openTunnel(h.Name, net.JoinHostPort(cmp.Or(h.Listen, "localhost"), port))
+			}
 		}
 	}
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
@@ -112,10 +114,13 @@ func (e ensemble) status(ctx context.Context) (r report, err error) {
 			return err
 		}
 		r = report{*full}
-		if !r.hasQuorum() {
-			return errors.New(r.Summary) // the next request may reach a member that knows more
+		switch { // after an error, the next request may reach a member that knows more
+		case r.hasQuorum():
+			return nil
+		case len(r.Findings) > 0:
+			return fmt.Errorf("%s\nnext: %s", r.Summary, r.Findings[0].Next)
 		}
-		return nil
+		return errors.New(r.Summary)
 	})
 	if none, ok := errors.AsType[*adminport.NotFoundError](err); ok { // its advice is about flags that this command lacks
 		err = fmt.Errorf("no member responds:\n%w", none.Tried)

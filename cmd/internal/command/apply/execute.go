@@ -40,7 +40,7 @@ func (p *plan) execute(ctx context.Context) error {
 func (p *plan) installEarly(ctx context.Context) error {
 	for _, h := range p.hosts {
 		install := p.installAll
-		if p.noQuorum == nil && h.running && h.needsRestart() {
+		if h.running && h.needsRestart() && (p.noQuorum == nil || !p.ensemble.isIdle(ctx, h)) {
 			install = p.installCertificates
 		}
 		if err := install(ctx, h); err != nil {
@@ -84,7 +84,7 @@ func (p *plan) awaitQuorum(ctx context.Context) error {
 			timeout = p.wait
 		}
 		if err := p.await(ctx, timeout, nil); err != nil {
-			return fmt.Errorf("the files are installed, but the ensemble shows no quorum: %w", err)
+			return fmt.Errorf("the ensemble has no quorum, or cannot be queried: %w", err)
 		}
 		return nil
 	}
@@ -155,14 +155,14 @@ func (p *plan) restartMembers(ctx context.Context) error {
 		switch {
 		case !p.report.inSync(h.Name):
 			return 0
+		case p.report.member(h.Name).ID == p.report.Leader:
+			return 4
 		case h.marked:
 			return 1
 		case !p.report.votes(h.Name):
 			return 2
-		case p.report.member(h.Name).ID != p.report.Leader:
-			return 3
 		}
-		return 4
+		return 3
 	}
 	pending := slices.DeleteFunc(slices.Clone(p.hosts), func(h *host) bool { return !h.needsRestart() || p.mustStopVoting(h) })
 	if len(pending) > 0 {

@@ -31,6 +31,9 @@ type host struct {
 	marked    bool      // an earlier run has installed changes, and has not seen the member restart with them
 	outdated  bool      // the member reports a pending restart
 
+	lacksData bool     // the wanted data directories have no data
+	writable  []string // the directories to which the service may write
+
 	version     string // the output of troupe version, by the installed binary
 	nextVersion string // that of troupe version --all, by the binary that it would run
 	checkOutput string // the warnings and errors of troupe serve --check
@@ -39,7 +42,9 @@ type host struct {
 
 // inspect reads the state of the machine, and checks the wanted files and software there.
 func (h *host) inspect(ctx context.Context, s *software, timeout time.Duration) error {
-	input := files{"names": lines(h.wanted.names())}
+	outputs := settingsIn(h.wanted).Outputs()
+	data := []string{path.Join(outputs["dataDir"], "troupe"), path.Join(cmp.Or(outputs["dataLogDir"], outputs["dataDir"]), "troupe/log")}
+	input := files{"names": lines(h.wanted.names()), "data": lines(data)}
 	for name, data := range h.wanted {
 		input["files/"+name] = data
 	}
@@ -55,6 +60,8 @@ func (h *host) inspect(ctx context.Context, s *software, timeout time.Duration) 
 	h.enabled = result.has("enabled")
 	h.marked = result.has("restart-pending")
 	h.software = selection{result.has("install-package"), result.has("install-binary"), result.has("remove-binary")}
+	h.lacksData = result.has("lacks-data")
+	h.writable = append(strings.Fields(string(result["writable"])), "/var/lib/troupe", "/var/log/troupe")
 	h.version = string(result["version"])
 	h.nextVersion = string(result["next-version"])
 	h.checkOutput = strings.TrimSpace(string(result["check"]))
@@ -83,6 +90,26 @@ func (h *host) checkObsolete() error {
 		}
 	}
 	return nil
+}
+
+// checkOutputs returns the reasons not to let a host write to other places than before.
+func (h *host) checkOutputs() (list []string) {
+	old := settingsIn(h.installed).Outputs()
+	next := settingsIn(h.wanted).Outputs()
+	moves := old["dataDir"] != next["dataDir"] || old["dataLogDir"] != next["dataLogDir"]
+	if moves && h.installed.has(provision.MemberKeyStore) && (h.running || h.lacksData) {
+		list = append(list, h.Name+" would start without its data: stop it, and move the data to the new dataDir or dataLogDir first")
+	}
+	for _, key := range slices.Sorted(maps.Keys(next)) {
+		contains := func(dir string) bool {
+			return strings.HasPrefix(next[key]+"/", strings.TrimSuffix(strings.TrimLeft(dir, "-+"), "/")+"/")
+		}
+		if next[key] != old[key] && !slices.ContainsFunc(h.writable, contains) {
+			list = append(list, fmt.Sprintf("the service on %s cannot write to %s: add its directory to ReadWritePaths with systemctl edit troupe",
+				h.Name, next[key]))
+		}
+	}
+	return list
 }
 
 func settingsIn(f files) config.Values { return config.ParseValues(f[provision.ConfigFile]) }

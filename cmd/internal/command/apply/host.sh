@@ -14,7 +14,8 @@ dropin=/etc/systemd/system/troupe.service.d/troupe-apply.conf
 
 fail() { echo "$*" >&2; exit 1; }
 flag() { touch "result/$1"; }
-main_pid() { systemctl show --property MainPID --value troupe; }
+property() { systemctl show --property "$1" --value troupe; }
+main_pid() { property MainPID; }
 service_command() { systemctl cat troupe 2>/dev/null | sed -n 's/^ExecStart=//p' | tail -n 1; }
 service_program() { service_command | cut -d ' ' -f 1; }
 
@@ -58,14 +59,17 @@ compare_software() {
 		plain=$work/unpacked$packaged
 		if [ -e package.deb ]; then
 			dpkg-deb --extract package.deb unpacked
-			dpkg-query --show --showformat '${Status}' troupe | grep -q ' installed$' || flag install-package
+			# shellcheck disable=SC2016 # dpkg-query expands them
+			installed=$(dpkg-query --show --showformat '${db:Status-Status} ${Version}' troupe || true)
+			[ "$installed" = "installed $(dpkg-deb --field package.deb Version)" ] || flag install-package
 		else
+			command -v rpm2archive || fail "it cannot install an RPM package"
 			rpm2archive - <package.rpm >package.tgz
 			tar -xf package.tgz -C unpacked
-			rpm --query troupe || flag install-package
+			[ "$(rpm --query troupe)" = "$(rpm --query --package package.rpm)" ] || flag install-package
 		fi
 		[ -f "$plain" ] || fail "the package does not contain $packaged"
-		cmp -s "$plain" $packaged || flag install-package
+		for file in $packaged /usr/lib/systemd/system/troupe.service; do cmp -s "unpacked$file" "$file" || flag install-package; done
 	fi
 	if [ -e binary ]; then
 		next=$work/binary
@@ -112,6 +116,9 @@ action_inspect() {
 	[ ! -e $marker ] || flag restart-pending
 	[ "$(main_pid)" = 0 ] || flag running
 	! systemctl is-enabled --quiet troupe || flag enabled
+	while IFS= read -r path; do [ -e "$path" ] || flag lacks-data; done <data
+	[ "$(property ProtectSystem)" = strict ] || [ -z "$(service_command)" ] || echo / >result/writable
+	property ReadWritePaths >>result/writable
 	service_command >result/command
 	compare_software
 	[ -z "$program" ] || as_service 1 "$program" version >result/version || true

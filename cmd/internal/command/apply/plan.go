@@ -168,17 +168,13 @@ func (p *plan) refusals() (list []string) {
 	}
 	if p.noQuorum == nil || !p.isDeployed() { // otherwise the remaining hosts may be needed to end an outage
 		for _, h := range p.leftOut {
-			list = append(list, h.Name+" would be left out: correct its error or, if it is lost, run troupe init --remove or --replace")
+			list = append(list, h.Name+" would be left out because of its error; if it is lost, run troupe init --remove or --replace")
 		}
 	}
 	for _, h := range p.hosts {
-		list = append(list, p.conflicts(h)...)
+		list = slices.Concat(list, p.conflicts(h), h.checkOutputs())
 		if missing := p.missingStages(h); len(missing) > 0 {
 			list = append(list, fmt.Sprintf("the new binary lacks these stages of %s: %s", h.Name, strings.Join(missing, ", ")))
-		}
-		moves := func(key string) bool { return settingsIn(h.installed)[key] != settingsIn(h.wanted)[key] }
-		if h.running && h.installed.has(provision.MemberKeyStore) && (moves("dataDir") || moves("dataLogDir")) {
-			list = append(list, h.Name+" would restart without its data: stop it, and move the data to the new dataDir or dataLogDir first")
 		}
 		if h.doubtful && p.changes(h) {
 			list = append(list, "troupe serve --check fails on "+h.Name)

@@ -149,7 +149,7 @@ func TestRevocationsAndDroppedCAsComeLast(t *testing.T) {
 		p, h := planFor(t, c.commands...)
 		newHost := &host{wanted: h.wanted, installed: files{}}
 		for _, h := range []*host{h, newHost} {
-			interim := p.beforeRevocation(h)
+			interim := p.interim(h)
 			trust, err := keystore.Parse(interim[provision.MemberTrustFile], "")
 			final := len(differing(interim, h.wanted)) == 0
 			if err != nil || len(trust.Trusted) != c.cas || len(trust.CRLs) > 0 || final != c.final {

@@ -35,12 +35,16 @@ func (p *plan) print(w io.Writer) {
 		section(p.report.label(h.Name), "error: "+h.err.Error())
 	}
 	if p.noQuorum != nil && slices.ContainsFunc(p.hosts, func(h *host) bool { return h.running }) {
-		section("The ensemble shows no quorum, so no member that serves clients is restarted or removed until it does:", p.noQuorum.Error())
+		section("While the ensemble has no quorum or cannot be queried, no member that serves clients is restarted or removed:", p.noQuorum.Error())
 	}
 }
 
-// warnings names the hosts on which a package has no effect.
+// warnings names the hosts that are not what the operator may expect.
 func (p *plan) warnings() (list []string) {
+	for _, name := range p.dir.LockedOut {
+		list = append(list, fmt.Sprintf("%s is revoked, so it cannot be a member: run troupe cert renew %[1]s, or troupe init --replace or --remove",
+			name))
+	}
 	for _, h := range p.hosts {
 		if p.software.packagePath != "" && p.software.binaryPath == "" && h.keepsCustomBuild() {
 			list = append(list, fmt.Sprintf("%s continues to run %s (Troupe %s) instead of the package's binary: pass --binary or --remove-binary",

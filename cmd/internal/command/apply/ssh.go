@@ -138,12 +138,29 @@ func unpack(archive []byte) (files, error) {
 	}
 }
 
-// tunnel returns a connection to an address as a host sees it. Closing the connection ends ssh.
-func tunnel(host, address string) (net.Conn, error) {
+// tunnel is a connection through ssh -W.
+type tunnel struct {
+	net.Conn
+	stderr bytes.Buffer // complete once Conn has ended
+}
+
+// Read replaces the end of the connection by the error of ssh, if there is one.
+func (t *tunnel) Read(p []byte) (int, error) {
+	n, err := t.Conn.Read(p)
+	if err == io.EOF && t.stderr.Len() > 0 {
+		err = errors.New("ssh -W: " + strings.Join(strings.Fields(t.stderr.String()), " "))
+	}
+	return n, err
+}
+
+// openTunnel returns a connection to an address as a host sees it. Closing the connection ends ssh.
+func openTunnel(host, address string) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	near, far := net.Pipe()
+	t := &tunnel{Conn: near}
 	cmd := sshCommand(ctx, "-W", address, "--", host)
 	cmd.Stdout = far
+	cmd.Stderr = &t.stderr
 	stdin, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -160,5 +177,5 @@ func tunnel(host, address string) (net.Conn, error) {
 		_ = cmd.Wait() // the reader of the connection reports the failure
 		_ = far.Close()
 	}()
-	return near, nil
+	return t, nil
 }

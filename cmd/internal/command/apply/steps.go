@@ -62,11 +62,15 @@ func (p *plan) await(ctx context.Context, timeout time.Duration, check func(repo
 	}
 }
 
-// beforeRevocation returns the wanted files of a host, with a member truststore that still accepts the certificates in use. A new host
-// starts from the truststore of another one.
-func (p *plan) beforeRevocation(h *host) files {
+// interim returns the wanted files of a host, as far as they work with the running members. The member truststore still accepts the
+// certificates in use, and a server that may have to join gets the current token. A new host takes both from another one.
+func (p *plan) interim(h *host) files {
 	const name = provision.MemberTrustFile
 	target := maps.Clone(h.wanted)
+	serves := func(other *host) bool { return p.report.inSync(other.Name) && other.installed.has(provision.TokenFile) }
+	if i := slices.IndexFunc(p.hosts, serves); i >= 0 && (!h.running || p.mustJoin(h)) && target.has(provision.TokenFile) {
+		target[provision.TokenFile] = p.hosts[i].installed[provision.TokenFile]
+	}
 	for _, other := range append([]*host{h}, p.hosts...) {
 		if other.installed.has(name) && target.has(name) {
 			target[name] = provision.InterimTrust(other.installed[name], target[name])
@@ -78,13 +82,13 @@ func (p *plan) beforeRevocation(h *host) files {
 
 // installAll gives a host its software and files, apart from a revocation.
 func (p *plan) installAll(ctx context.Context, h *host) error {
-	return p.install(ctx, h, p.beforeRevocation(h), h.software, h.needsRestart())
+	return p.install(ctx, h, p.interim(h), h.software, h.needsRestart())
 }
 
 // installCertificates gives a host only the files from troupe init that it reloads.
 func (p *plan) installCertificates(ctx context.Context, h *host) error {
 	target := maps.Clone(h.installed)
-	for name, data := range p.beforeRevocation(h) {
+	for name, data := range p.interim(h) {
 		isStore := name == provision.MemberKeyStore || name == provision.MemberTrustFile || name == provision.ClientTrustFile
 		if isStore && !h.fileNeedsRestart(name) {
 			target[name] = data

@@ -27,6 +27,7 @@ const (
 	MemberKeyStore  = "member.pem"
 	MemberTrustFile = "member-ca.pem"
 	ClientTrustFile = "client-ca.pem"
+	TokenFile       = tokenFile
 )
 
 // AppliedFile, in the admin's directory, has an Applied as JSON.
@@ -64,6 +65,8 @@ type Directory struct {
 	Path    string
 	Hosts   []Host
 	Revoked []string // the hosts whose current certificate is revoked; they are not in Hosts
+	// LockedOut are those of Revoked that troupe init still lists.
+	LockedOut []string
 
 	ledger *ledger
 }
@@ -88,7 +91,9 @@ func Open(dir string) (*Directory, error) {
 		}
 	}
 	for _, h := range s.Hosts {
-		if !slices.Contains(d.Revoked, string(h)) {
+		if slices.Contains(d.Revoked, string(h)) {
+			d.LockedOut = append(d.LockedOut, string(h))
+		} else {
 			d.Hosts = append(d.Hosts, Host{Name: string(h), Observer: indexOf(s.Observers, h) >= 0, Listen: s.ListenAddress(h)})
 		}
 	}
