@@ -28,7 +28,8 @@ func TestRunAWorkloadFile(t *testing.T) {
 		{"op: multi, max: 1h", "--check", "multi is valid", false, false},
 		{"op: multi, max: 1h", "-q", "threshold met", false, false},
 		{"op: multi, max: 1h", "--json=-", `"scenario": "multi/commit"`, false, false},
-		{"op: multi, p99: 1ns", "-q", "threshold not met", true, false},
+		{"op: multi, max: 1ns", "-q", "threshold not met", true, false},
+		{"op: multi, p99: 1h", "--check", "needs 100 samples", true, true},
 		{"op: get, p99: 1h", "-q", "cannot apply", true, true},
 		{"op: multi, q98: 1h", "-q", `unknown key "q98"`, true, true},
 	} {

@@ -131,6 +131,8 @@ func (ph *phaseSpec) createsEphemerals() (found bool) {
 // kindSet has one bit per kind.
 type kindSet uint32
 
+func (s kindSet) has(k kind) bool { return s&(1<<k) != 0 }
+
 // consequences returns for each phase the kinds that it can measure besides the operations of its activities: handshakes, restored
 // watches, events and reactions.
 func (w *Workload) consequences() map[*phaseSpec]kindSet {

@@ -104,6 +104,7 @@ func TestBundledWorkloads(t *testing.T) {
 		"recursive-watch": {"set": 5, "event": 50}, "sessions-expire": {"sync": 10, "expire": 10},
 	}
 	for _, name := range Names() {
+		wantError(t, name, loadScaled(t, name, 1).validateThresholds(), "")
 		w := loadScaled(t, name, 0.02)
 		var report *Report
 		run := func() (err error) {

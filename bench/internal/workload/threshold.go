@@ -3,6 +3,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -34,6 +35,9 @@ const (
 	metricErrors  = "error-rate"
 	// rounding is the relative error of floating-point arithmetic that comparisons with a limit ignore.
 	rounding = 1e-9
+	// minSamples is the number of latencies below which even their mean or median depends on chance.
+	minSamples   = 10
+	sampleAdvice = "send more requests, or change the threshold"
 )
 
 var percentilePattern = regexp.MustCompile(`^p\d+(\.\d+)?$`)
@@ -150,16 +154,61 @@ func (t threshold) limitsOutages(w *Workload) bool {
 	return w.continueOnError && t.metric != metricRate && (t.op == opReconnect.String() || t.op == opSetWatches.String())
 }
 
+// samplesNeeded returns the number of latencies of an operation, or of requests for error-rate, below which the threshold is not met. They
+// must be enough to contain the share of exceptions that the limit tolerates.
+func (t threshold) samplesNeeded(op string) float64 {
+	const almostOne = 1 - 1e-6 // as in figure.Latency.Supports
+	switch {
+	case t.metric == metricErrors && t.limit > 0:
+		return math.Ceil(almostOne / t.limit)
+	case t.metric == metricErrors, t.metric == metricRate, t.metric == metricElapsed, t.percent == 100:
+		return 0
+	case op == opReconnect.String(), op == opSetWatches.String(), op == opConnect.String() && t.op == "":
+		return 0 // an outage adds a few of them to a run that would meet the limit without any
+	}
+	return max(minSamples, math.Ceil(almostOne/(1-t.percent/100)))
+}
+
+// shortage returns the reason why a phase has too few samples, or "". It ignores the indirect kinds, whose number is unknown.
+func (t threshold) shortage(ph *phaseSpec, indirect kindSet) string {
+	check := func(op string, kinds ...kind) string {
+		count := math.Floor(ph.maxOperations(kinds))
+		if count == 0 || count >= t.samplesNeeded(op) || slices.ContainsFunc(kinds, indirect.has) {
+			return ""
+		}
+		return fmt.Sprintf("it needs %s, but phase %s has at most %.0f: %s", t.samples(op), ph.name, count, sampleAdvice)
+	}
+	if t.metric == metricErrors {
+		return check("", t.kinds()...)
+	}
+	for _, k := range t.kinds() {
+		if reason := check(k.String(), k); reason != "" {
+			return reason
+		}
+	}
+	return ""
+}
+
+// samples describes the result of samplesNeeded.
+func (t threshold) samples(op string) string {
+	if t.metric == metricErrors {
+		return figure.Count(t.samplesNeeded(op)) + " requests"
+	}
+	return figure.Count(t.samplesNeeded(op)) + " samples of " + op
+}
+
 // obstacle returns the reason why no server can meet the threshold, or "".
 func (t threshold) obstacle(w *Workload, consequences map[*phaseSpec]kindSet) string {
 	kinds, seconds := t.kinds(), 0.0
 	occurs := t.op == "" || t.limitsOutages(w)
+	var shortage string
 	for _, ph := range w.phases {
 		if !t.covers(ph) {
 			continue
 		}
 		seconds += ph.minSeconds()
-		indirect := slices.ContainsFunc(kinds, func(k kind) bool { return consequences[ph]&(1<<k) != 0 })
+		shortage = cmp.Or(shortage, t.shortage(ph, consequences[ph]))
+		indirect := slices.ContainsFunc(kinds, consequences[ph].has)
 		count := ph.maxOperations(kinds)
 		occurs = occurs || indirect || count > 0
 		scheduled, allotted := ph.schedule(kinds)
@@ -180,7 +229,7 @@ func (t threshold) obstacle(w *Workload, consequences map[*phaseSpec]kindSet) st
 	case t.metric == metricElapsed && seconds*1e6 >= t.limit:
 		return "the durations and rates make the measurement last longer than " + figure.US(seconds*1e6)
 	}
-	return ""
+	return shortage
 }
 
 // applyThresholds adds the outcome of each threshold to the results that it applies to. The last result also gets the limit on the
@@ -245,14 +294,14 @@ func completed(r *load.Result) bool {
 func (t threshold) evaluate(ph *phaseSpec, r *load.Result, failedKinds kindSet) (outcome load.Threshold, ok bool) {
 	rows := slices.DeleteFunc(slices.Clone(r.Latency), func(l figure.Latency) bool { return l.Count == 0 || t.op != "" && l.Op != t.op })
 	hopeless := slices.DeleteFunc(t.kinds(), func(k kind) bool {
-		return failedKinds&(1<<k) == 0 || slices.ContainsFunc(rows, func(l figure.Latency) bool { return l.Op == k.String() })
+		return !failedKinds.has(k) || slices.ContainsFunc(rows, func(l figure.Latency) bool { return l.Op == k.String() })
 	})
 	switch failed := r.Refused + r.Lost; {
 	case t.metric == metricElapsed:
 		return outcome, false
 	case t.metric == metricErrors:
 		total := failed + r.Answers
-		return requireSamples(t.compare(float64(failed)/float64(max(1, total))), total, t.limit), total > 0
+		return t.requireSamples(t.compare(float64(failed)/float64(max(1, total))), "", total), total > 0
 	case t.metric == metricRate && t.op == "":
 		return t.evaluateRate(ph, r, float64(r.Answers)), true
 	case len(hopeless) > 0:
@@ -265,12 +314,10 @@ func (t threshold) evaluate(ph *phaseSpec, r *load.Result, failedKinds kindSet) 
 	return t.evaluateLatency(rows), true
 }
 
-// evaluateLatency compares the slowest kind of operation with the limit.
+// evaluateLatency compares the slowest kind of operation with the limit. Every kind needs enough samples, because any may be the slowest.
 func (t threshold) evaluateLatency(rows []figure.Latency) (outcome load.Threshold) {
 	worst := -1.0
-	var count int64
 	for _, l := range rows {
-		count += l.Count
 		us, note := l.MeanUS, ""
 		switch {
 		case !l.Supports(t.percent):
@@ -290,21 +337,16 @@ func (t threshold) evaluateLatency(rows []figure.Latency) (outcome load.Threshol
 	if outcome.Met && worst >= float64(figure.LatencyMax.Microseconds()) {
 		return load.Threshold{Text: fmt.Sprintf(" is above %v, the longest latency that can be measured", figure.LatencyMax)}
 	}
-	// A run without any reconnect meets a limit on reconnects, so a few fast ones must meet it too.
-	if t.percent <= 50 || t.op == opReconnect.String() || t.op == opSetWatches.String() {
-		return outcome
+	for _, l := range rows {
+		outcome = t.requireSamples(outcome, l.Op, l.Count)
 	}
-	return requireSamples(outcome, count, 1-t.percent/100)
+	return outcome
 }
 
-// requireSamples fails an outcome that is met with too few samples to contain the share of exceptions that its limit tolerates.
-func requireSamples(outcome load.Threshold, count int64, tolerated float64) load.Threshold {
-	if !outcome.Met || tolerated <= 0 {
-		return outcome
-	}
-	if needed := math.Ceil((1 - 1e-6) / tolerated); float64(count) < needed { // as in figure.Latency.Supports
-		return load.Threshold{Text: fmt.Sprintf(" was not checked, because it needs %s samples, but has %d: measure for longer",
-			figure.Count(needed), count)}
+// requireSamples fails an outcome that is met with too few samples.
+func (t threshold) requireSamples(outcome load.Threshold, op string, count int64) load.Threshold {
+	if outcome.Met && float64(count) < t.samplesNeeded(op) {
+		return load.Threshold{Text: fmt.Sprintf(" was not checked, because it needs %s, but has %d: %s", t.samples(op), count, sampleAdvice)}
 	}
 	return outcome
 }

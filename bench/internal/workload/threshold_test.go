@@ -53,11 +53,11 @@ func TestThresholdOutcomes(t *testing.T) {
 		"median: 51ms":          "false",
 		"op: get, mean: 49ms":   "false",
 		"op: get, p12.5: 13ms":  "true",
-		"p99: 2s":               "true w.yaml:5: p99: measured 1.00 s, maximum 2.00 s (the slowest of only 10)",
-		"p99.99: 2s":            "false w.yaml:5: p99.99 was not checked, because it needs 10,000 samples, but has 990",
+		"p99: 2s":               "false w.yaml:5: p99 was not checked, because it needs 100 samples of list, but has 10",
+		"p99.99: 2s":            "false w.yaml:5: p99.99 was not checked, because it needs 10,000 samples of get, but has 980",
 		"op: list, p90: 2s":     "true",
-		"op: list, p99: 2s":     "false w.yaml:5: p99 of list was not checked, because it needs 100 samples, but has 10",
-		"op: list, p99: 1ms":    "false w.yaml:5: p99 of list: measured 1.00 s",
+		"op: list, p99: 2s":     "false w.yaml:5: p99 of list was not checked, because it needs 100 samples of list, but has 10",
+		"op: list, p99: 1ms":    "false w.yaml:5: p99 of list: measured 1.00 s, maximum 1.00 ms (the slowest of only 10)",
 		"op: list, max: 2s":     "true",
 		"max: 999ms":            "false",
 		"op: set, p99: 1h":      "false w.yaml:5: p99 of set was never measured",
@@ -81,12 +81,34 @@ func TestThresholdOutcomes(t *testing.T) {
 	}
 }
 
+func TestLatencyNeedsEnoughSamples(t *testing.T) {
+	for _, c := range []struct {
+		limit, op string
+		count     int
+		met       bool
+	}{
+		{"mean: 1s", "set", 9, false}, {"mean: 1s", "set", 10, true}, {"median: 1s", "set", 9, false}, {"median: 1s", "set", 10, true},
+		{"p99: 1s", "set", 99, false}, {"p99: 1s", "set", 100, true}, {"max: 1s", "set", 1, true},
+		{"p99: 1s", "reconnect", 1, true}, {"p99: 1s", "connect", 1, true}, {"op: connect, p99: 1s", "connect", 1, false},
+	} {
+		r := phaseResult(2, risingLatency("get", 1000, time.Second/2), risingLatency(c.op, c.count, time.Millisecond))
+		mustParse(t, onePhase("", "steps: [get, set]")+"thresholds: [{"+c.limit+"}]").applyThresholds([]*load.Result{r}, nil)
+		if r.Thresholds[0].Met != c.met {
+			t.Errorf("%+v: got %v", c, r.Thresholds)
+		}
+	}
+}
+
 func TestErrorRateNeedsEnoughRequests(t *testing.T) {
 	for limit, want := range map[string]bool{"1%": false, "2%": true, "0": true} {
 		r := phaseResult(2, risingLatency("get", 50, time.Millisecond))
 		mustParse(t, onePhase("", "steps: [get]")+"thresholds: [{error-rate: "+limit+"}]").applyThresholds([]*load.Result{r}, nil)
 		if r.Thresholds[0].Met != want {
 			t.Errorf("%s: got %v", limit, r.Thresholds)
+		}
+		w := mustParse(t, carryOn+onePhase("", "repeat: 25, steps: [get]")+"thresholds: [{error-rate: "+limit+"}]")
+		if err := w.Validate(); (err == nil) != want {
+			t.Errorf("%s: the validation returned %v", limit, err)
 		}
 	}
 }
@@ -174,6 +196,13 @@ func TestThresholdsThatCannotApply(t *testing.T) {
 		{"repeat: 5, rate: 5, steps: [get]", "elapsed: 1s", "longer than 1.80 s"},
 		{"steps: [get]", "error-rate: 1%", "on-error: continue"},
 		{"steps: [get]", "error-rate: 0", ""},
+		{"repeat: 49, steps: [get]", "p99: 1s", "it needs 100 samples of get, but phase p has at most 98"},
+		{"repeat: 50, steps: [get]", "p99: 1s", ""},
+		{"repeat: 4, steps: [get]", "mean: 1s", "it needs 10 samples"},
+		{"repeat: 1, steps: [get]", "max: 1s", ""},
+		{"rate: 100, mix: [{op: get, weight: 99}, set]", "p99: 1s", "samples of set"},
+		{"rate: 100, mix: [{op: get, weight: 99}, set]", "op: get, p99: 1s", ""},
+		{"repeat: 1, steps: [" + watch + ", set]", "op: list, p99: 1s", ""},
 		{"steps: [get]", "p999: 1s", "invalid percentile p999"},
 		{"steps: [get]", "p0: 1s", "invalid percentile p0"},
 		{"steps: [get]", "error-rate: 1", "must be a percentage"},

@@ -37,4 +37,4 @@ phases:
       - {clients: apps, rate: 2000, mix: *traffic}
 
 thresholds:
-  - {phase: steady, op: get, median: 1s}
+  - {phase: steady, op: get, p99: 1s}
