@@ -95,49 +95,42 @@ func (f *follower) Output(frames []byte, pieces []messages.Piece) {
 	now := f.recorder.rt.Clock.MonoUs()
 	for at := 0; at+replyHeaderSize <= len(frames) && f.next < len(f.pending); {
 		frame := frames[at:]
-		p := &f.pending[f.next]
-		answered := p.xid == int32(binary.BigEndian.Uint32(frame[4:]))
-		code := messages.ErrCode(binary.BigEndian.Uint32(frame[16:]))
-		// A failed read can follow any number of values, so the frame of a multiRead is needed with its pieces.
-		join := answered && p.op == messages.OpMultiRead && code == messages.ErrOK && len(f.traces) > 0
-		var joined []byte
+		if p := &f.pending[f.next]; p.xid == int32(binary.BigEndian.Uint32(frame[4:])) {
+			f.next++
+			code := messages.ErrCode(binary.BigEndian.Uint32(frame[16:]))
+			hasParts := p.op == messages.OpMulti || p.op == messages.OpMultiRead
+			if hasParts && code == messages.ErrOK && f.wanted(p, now) {
+				code, p.failed = firstFailure(frames, pieces, at+replyHeaderSize)
+			}
+			f.finish(p, code, messages.Zxid(binary.BigEndian.Uint64(frame[8:])), now)
+		}
 		start, left := at, 4+int(binary.BigEndian.Uint32(frame))
 		for ; len(pieces) > 0 && pieces[0].At-at < left; pieces = pieces[1:] {
 			if pieces[0].At > start {
-				if join {
-					joined = append(append(joined, frames[at:pieces[0].At]...), pieces[0].Data...)
-				}
 				left -= pieces[0].At - at + len(pieces[0].Data)
 				at = pieces[0].At
 			}
-		}
-		if join {
-			d := jute.NewDecoder(append(joined, frames[at:min(at+left, len(frames))]...)[replyHeaderSize:])
-			code, p.failed = jute.FirstReadError(&d)
-		} else if answered && p.op == messages.OpMulti && code == messages.ErrOK {
-			code, p.failed = multiError(frame[replyHeaderSize:])
-		}
-		if answered {
-			f.next++
-			f.finish(p, code, messages.Zxid(binary.BigEndian.Uint64(frame[8:])), now)
 		}
 		at += left
 	}
 	f.compact()
 }
 
-// multiError returns the error and the position of the operation that has failed. The earlier operations have the code 0.
-func multiError(results []byte) (code messages.ErrCode, position int) {
-	d := jute.NewDecoder(results)
-	for position = 1; ; position++ {
-		op, done, _, code := messages.OpCode(d.Int()), d.Bool(), d.Int(), messages.ErrCode(d.Int())
-		if d.Err() != nil || done || op != messages.OpError {
-			return messages.ErrOK, 0
-		}
-		if code != messages.ErrOK {
-			return code, position
-		}
+// wanted reports whether a trace selects a request, depending at most on its result.
+func (f *follower) wanted(p *pending, nowUs int64) bool {
+	return slices.ContainsFunc(f.traces, func(s *subscription) bool { return p.matches(s, nowUs) })
+}
+
+// matches reports whether the request has the duration and the path that a trace selects.
+func (p *pending) matches(s *subscription, nowUs int64) bool {
+	if nowUs-p.receivedUs < s.filter.Slower.Microseconds() {
+		return false
 	}
+	if s.filter.Path == "" || s.filter.Path == messages.RootPath {
+		return true
+	}
+	_, found, _ := p.shownPath(s.filter.Path)
+	return found
 }
 
 // Reply implements engine.ConnObserver.
@@ -205,13 +198,10 @@ func (f *follower) refresh() {
 // finish offers a request to the traces whose filters it meets.
 func (f *follower) finish(p *pending, code messages.ErrCode, zxid messages.Zxid, nowUs int64) {
 	for _, s := range f.traces {
-		if (s.filter.Errors && code == messages.ErrOK) || nowUs-p.receivedUs < s.filter.Slower.Microseconds() {
+		if (s.filter.Errors && code == messages.ErrOK) || !p.matches(s, nowUs) || !s.reserve() {
 			continue
 		}
 		path, found, paths := p.shownPath(s.filter.Path)
-		if (!found && s.filter.Path != "" && s.filter.Path != messages.RootPath) || !s.reserve() {
-			continue
-		}
 		r := f.record(p, code, zxid, nowUs)
 		// The body of an unknown operation or an invalid path may be anything, even a value. A sequential node's path may end in a slash.
 		if found && (p.op.Known() || p.op.IsKeeper()) && messages.ValidPath(path+"0") {

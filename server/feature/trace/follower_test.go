@@ -3,6 +3,7 @@ package trace
 import (
 	"fmt"
 	"net/url"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -151,6 +152,53 @@ func TestMultiReadShowsItsFirstFailedPart(t *testing.T) {
 			if got := summary(s); got != "multiRead "+want {
 				t.Errorf("with %d pieces: got %q, want %q", len(out.Pieces), got, want)
 			}
+		}
+	}
+}
+
+func TestEveryKindOfReadResultIsSkipped(t *testing.T) {
+	stat := make([]byte, jute.StatSize)
+	value := jute.AppendBuffer(nil, []byte("value"))
+	names := slices.Concat(jute.AppendInt(nil, 2), value, value)
+	details := slices.Concat(names, stat, jute.AppendInt(nil, 2), stat, stat, jute.AppendInt(nil, 2), jute.AppendInt(nil, -1), value)
+	for op, body := range map[messages.OpCode][]byte{
+		messages.OpExists: stat, messages.OpGetData: slices.Concat(value, stat), messages.OpGetChildren: names,
+		messages.OpGetChildren2: slices.Concat(names, stat), messages.OpFilteredList: slices.Concat(names, stat),
+		messages.OpListRecursive: names, messages.OpFilteredListWithStats: details, messages.OpListWithOptions: slices.Concat(details, []byte{1}),
+	} {
+		before := jute.AppendMultiHeader(nil, jute.MultiHeader{Op: op})
+		after := jute.AppendMultiEnd(jute.AppendMultiHeader(nil, jute.MultiHeader{Op: op, Err: messages.ErrNoNode}))
+		d := jute.NewDecoder(slices.Concat(before, body, after))
+		if results := jute.DecodeKeeperReadResults(&d); len(results) != 2 || d.Err() != nil {
+			t.Fatalf("%v: the test's reply is invalid: %v", op, d.Err())
+		}
+		frame := replyFrame(1, messages.ErrOK, slices.Concat(before, body, after))
+		at := replyHeaderSize + len(before)
+		r := newRig(t)
+		s := r.start("errors=true")
+		r.request(1, messages.OpMultiRead, nil)
+		event := replyFrame(messages.XidWatchEvent, messages.ErrOK, nil)
+		r.conn.Output(slices.Concat(frame[:at], after), []messages.Piece{{Data: event}, {At: at, Data: body}})
+		if got := summary(s); got != "multiRead "+messages.ErrNoNode.Error() {
+			t.Errorf("%v: got %q", op, got)
+		}
+	}
+}
+
+func TestMultiReadIsNotCopied(t *testing.T) {
+	value := make([]byte, 8<<20)
+	frame := replyFrame(1, messages.ErrOK, jute.AppendMultiEnd((&jute.MultiResult{Op: messages.OpGetData, Data: value}).Append(nil)))
+	for query, want := range map[string]string{"": "multiRead /a ok", "path=/b": "", "slower=1s": ""} {
+		r := newRig(t)
+		s := r.start(query)
+		get := jute.MultiOp{Op: messages.OpGetData, Record: jute.PathWatch{Path: []byte("/a")}}
+		r.request(1, messages.OpMultiRead, jute.AppendMulti(nil, []jute.MultiOp{get}))
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		r.conn.Output(frame, nil)
+		runtime.ReadMemStats(&after)
+		if got, allocated := summary(s), int(after.TotalAlloc-before.TotalAlloc); got != want || allocated > len(value)/2 {
+			t.Errorf("%q: got %q, and allocated %d bytes", query, got, allocated)
 		}
 	}
 }
