@@ -36,7 +36,8 @@ var serverCauses = map[string]suspect{
 	},
 	"distance": {
 		rank: rankFollowers, subject: "the round trip between the members",
-		next: "Keep more requests outstanding, or move the members closer. If `ping` is much faster, a link or a member is overloaded.",
+		next: "Run `ping` between the members while they are idle. If it is much faster, a link or a member is overloaded. " +
+			"Otherwise move the members closer, or keep more requests outstanding.",
 	},
 	"leader": {rank: rankLeader, subject: "the wait for the leader", next: "Run `troupe trace --actors` to time each member and link."},
 }
@@ -58,7 +59,7 @@ func (a *analysis) suspectServers() {
 			// Only the leader measures round trips. A forwarded write needs up to two, so one may be a little less than half of its delay.
 			if trip := a.roundTripsUS[d.member]; d.Cause == "leader" && d.DelayUS > 0 && trip >= 0.4*d.DelayUS {
 				d.Cause = "distance"
-				d.Reason += " Its round trip to the leader takes " + figure.US(trip) + "."
+				d.Reason += " Its round trip to the leader takes " + figure.US(trip) + ", because of distance or overload."
 			}
 			if a.applies(d, s.limits) {
 				counts[d.Cause]++

@@ -75,8 +75,8 @@ type ActorEdge struct {
 // Bottleneck is the actor that delays requests the most.
 type Bottleneck struct {
 	Node string `json:"node"` // an ActorNode.ID
-	// Cause is stage (slow), stuck, disk, followers, distance (the round trip to the followers), leader (a learner waits for its leader),
-	// limit (a client limit) or cpu.
+	// Cause is stage (slow), stuck, disk, followers, distance (the round trip to distant or overloaded followers), leader (a learner waits
+	// for its leader), limit (a client limit) or cpu.
 	Cause  string `json:"cause"`
 	Reason string `json:"reason"` // one sentence
 	// DelayUs is how long it delays a request that passes it, or 0 if that is unknown.

@@ -275,9 +275,11 @@ func (w actorWindow) slowFollowers(nodes []ActorNode) *suspect {
 	if quorum < busyDelay || quorum < 2*w.ownLog() {
 		return nil
 	}
+	// The round trip is measured under load, so it also includes queues on the link and in the follower.
 	if l := w.last().quorumLearner(); 2*micros(l.RoundTripUs) >= quorum {
 		return newSuspect(rankDelay, quorum, nodeID(kindHandler, l.ID), "distance",
-			"Writes wait %s for a quorum, and the round trip to server %d alone takes %s.", brief(quorum), l.ID, brief(micros(l.RoundTripUs)))
+			"Writes wait %s for a quorum, and the round trip to server %d alone takes %s: "+
+				"that server is distant, or it or its link is overloaded.", brief(quorum), l.ID, brief(micros(l.RoundTripUs)))
 	}
 	slowest.delay, slowest.Reason = quorum, fmt.Sprintf("Writes wait for %s: %s.", subject, slowest.Reason)
 	return slowest

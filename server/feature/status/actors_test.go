@@ -91,7 +91,8 @@ func TestBottleneck(t *testing.T) {
 		{"slow followers", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(90, 0, 1, 50, 40) },
 			"learnerhandler-2 followers Writes wait for slow followers (servers 2, 3)"},
 		{"distant followers", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(70, 0, 1, 500, 62); s.roundTrips(70, 60) },
-			"learnerhandler-3 distance Writes wait 62 ms for a quorum, and the round trip to server 3 alone takes 60 ms."},
+			"learnerhandler-3 distance Writes wait 62 ms for a quorum, and the round trip to server 3 alone takes 60 ms: " +
+				"that server is distant, or it or its link is overloaded."},
 		{"the near follower is slow", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(70, 0, 1, 500, 62); s.roundTrips(1, 60) },
 			"learnerhandler-2 followers"},
 		{"distant and slow followers", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(20, 0, 1, 200, 200); s.roundTrips(60, 60) },
