@@ -3,18 +3,27 @@
 package bottleneck
 
 import (
+	"cmp"
 	"context"
+	"net/url"
 	"slices"
+	"time"
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
+// membersTimeout limits the wait for the other members, which delays the polls. A server itself waits for seconds for a silent one.
+const membersTimeout = 500 * time.Millisecond
+
 // member is a member in the response of /status. Its totals are zero if it has not responded, or if its release has none.
 type member struct {
 	ID          int
 	RoundTripMs float64 `json:"round_trip_ms"`
-	Facts       struct{ Totals totals }
+	Facts       struct {
+		ID     int
+		Totals totals
+	}
 }
 
 type totals struct {
@@ -26,23 +35,29 @@ type totals struct {
 	WrittenBytes int64 `json:"written_bytes"`
 }
 
-// fetchMembers returns the members of a server's ensemble, or none if the request fails.
+// fetchMembers returns the members of a server's ensemble, only the server itself if another member is slow, or none if it fails.
 func fetchMembers(ctx context.Context, port *adminport.Port) []member {
-	var status struct{ Members []member }
-	if getWithin(ctx, requestTimeout, port, "/status", nil, &status) != nil {
+	var self member
+	if getWithin(ctx, pollInterval, port, "/status", url.Values{"member": {"self"}}, &self.Facts) != nil {
 		return nil
+	}
+	var status struct{ Members []member }
+	if getWithin(ctx, membersTimeout, port, "/status", nil, &status) != nil {
+		self.ID = self.Facts.ID
+		return []member{self}
 	}
 	return status.Members
 }
 
-// addMembers adds the round trips, and each member's usage between two readings. It omits the usage of a member that has restarted, or
-// whose statistics an operator has reset.
+// addMembers adds the round trips, and each member's usage between two readings. Both lists can have several readings of a member. It
+// omits the usage of a member that has restarted, or whose statistics an operator has reset.
 func (d *diagnoses) addMembers(before, after []member) {
 	d.roundTripsUS = map[int]float64{}
+	slices.SortStableFunc(after, func(a, b member) int { return cmp.Compare(a.ID, b.ID) })
 	for _, m := range after {
-		d.roundTripsUS[m.ID] = 1000 * m.RoundTripMs
-		i := slices.IndexFunc(before, func(earlier member) bool { return earlier.ID == m.ID })
-		if i < 0 {
+		d.roundTripsUS[m.ID] = max(d.roundTripsUS[m.ID], 1000*m.RoundTripMs)
+		i := slices.IndexFunc(before, func(earlier member) bool { return earlier.ID == m.ID && earlier.Facts.Totals.AtUS > 0 })
+		if i < 0 || slices.ContainsFunc(d.usage, func(u load.MemberUsage) bool { return u.ID == m.ID }) {
 			continue
 		}
 		from := before[i].Facts.Totals

@@ -59,6 +59,8 @@ type server struct {
 	limits []limit // at the end of the measurement
 	denied bool
 	failed bool // it has stopped responding
+
+	before, after []member // its readings at the start and the end of the measurement
 }
 
 func (s server) responded() bool { return len(s.polls) > 0 && !s.failed }
@@ -130,14 +132,21 @@ func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}
 	var all sync.WaitGroup
 	for i, port := range w.Ports {
 		all.Go(func() {
-			if i == 0 { // any server reports on all members
-				before := fetchMembers(ctx, port)
-				defer func() { d.addMembers(before, fetchMembers(ctx, port)) }()
+			s := &d.servers[i]
+			s.before = fetchMembers(ctx, port)
+			w.poll(ctx, s, port, began, ended)
+			if !s.failed {
+				s.after = fetchMembers(ctx, port)
 			}
-			w.poll(ctx, &d.servers[i], port, began, ended)
 		})
 	}
 	all.Wait()
+	var before, after []member
+	for _, s := range d.servers {
+		before = append(before, s.before...)
+		after = append(after, s.after...)
+	}
+	d.addMembers(before, after)
 	if slices.ContainsFunc(d.servers, func(s server) bool { return s.denied }) {
 		d.missing = NeedsRole
 	}
