@@ -21,8 +21,8 @@ func TestFinishedMigrationHasTheUsualSettings(t *testing.T) {
 	}
 	for _, flags := range [][2]string{{}, {"--cert-logins", ""}, {"", "--cert-logins"}, {"--plaintext-clients", "--anonymous-clients"}} {
 		dir, usualDir := cmdtest.MemoryDir(t), cmdtest.MemoryDir(t)
-		runCert(t, usualDir, "init a fd00::2 c "+flags[0]+" "+flags[1])
-		runCert(t, dir, "init a fd00::2 c --follow-zookeeper zk1,[fd00::9]:2889 "+flags[0])
+		runCert(t, usualDir, "init fd00::1 fd00::2 fd00::3 "+flags[0]+" "+flags[1])
+		runCert(t, dir, "init fd00::1 fd00::2 fd00::3 --follow-zookeeper zk1,[fd00::9]:2889 "+flags[0])
 		for _, d := range []string{dir, usualDir} {
 			appendToHosts(t, d, "zoo.cfg", "maxSessionTimeout=90000\n", "fd00::2")
 		}
@@ -57,6 +57,7 @@ func TestInvalidMigrationFlags(t *testing.T) {
 }
 
 func TestMigrationCertificatesHaveTheHostsAddresses(t *testing.T) {
+	provisionIn(t, cmdtest.MemoryDir(t), "init localhost --follow-zookeeper zk1 --out DIR", 0, "localhost resolves only to a loopback address")
 	for flags, want := range map[string]bool{"": false, " --follow-zookeeper zk1": true} {
 		dir := cmdtest.MemoryDir(t)
 		runCert(t, dir, "init localhost"+flags)

@@ -20,13 +20,14 @@ func TestSecureSetupsHaveTheSameProtections(t *testing.T) {
 		for _, args := range commands {
 			check(t, cmdtest.Run(t, provision.NewInit(""), append(strings.Fields(args), "--out", dir)...).Err)
 		}
-		return readFile(t, filepath.Join(dir, "a", "zoo.cfg"))
+		return readFile(t, filepath.Join(dir, "10.0.0.1", "zoo.cfg"))
 	}
 	rendered, err := render("auth: {client: {enabled: true, clientUser: app}}", "--show-only", "templates/configmap.yaml")
 	check(t, err)
 	findings := readFile(t, "../../troupe/manual/findings.md")
 	for setup, config := range map[string]string{
-		"init": provisioned("a b c"), "migration": provisioned("a b c --follow-zookeeper zk", "--finish-migration"), "chart": rendered,
+		"init": provisioned("10.0.0.1"), "migration": provisioned("10.0.0.1 --follow-zookeeper zk", "--finish-migration"),
+		"chart": rendered,
 	} {
 		for _, p := range []struct{ setting, exempt, finding string }{
 			{setting: `sessionRequireClientSASLAuth=true`},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -88,6 +89,10 @@ func newEnsemble(dir string, s *settings, alerts string, change *hostChange, now
 // addHosts adds the directories of members, which contact the hosts in s when they start. They get the settings of the existing hosts or,
 // if there are none, those in s.
 func (b *batch) addHosts(c *hostChange, s *settings, existing []*hostConfig, issuer *ca, shared []file, now time.Time) error {
+	var addresses map[host][]host
+	if s.following() {
+		addresses = b.lookUpHosts(c.added, net.DefaultResolver)
+	}
 	for _, h := range c.added {
 		config, err := b.newConfig(h, s, existing)
 		if err != nil {
@@ -103,7 +108,7 @@ func (b *batch) addHosts(c *hostChange, s *settings, existing []*hostConfig, iss
 		for _, a := range c.assignments {
 			config.set(a.key, a.value)
 		}
-		keyStore, err := issuer.issue(memberSubject(h, append(s.migrationAliases(h), c.aliases...)...), c.days, now)
+		keyStore, err := issuer.issue(memberSubject(h, append(addresses[h], c.aliases...)...), c.days, now)
 		if err != nil {
 			return err
 		}

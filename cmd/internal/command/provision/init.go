@@ -222,7 +222,7 @@ func (i *initCommand) create(cmd *cobra.Command, c hostChange) error {
 	}
 	b, err := newEnsemble(i.out, s, i.alerts, &c, Now())
 	if err == nil {
-		err = b.commit()
+		err = commit(cmd, b, "")
 	}
 	if err != nil {
 		return err

@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,22 +45,45 @@ func (s *settings) checkZooKeeper(hosts []host) error {
 	return nil
 }
 
-// lookupTimeout limits the DNS lookup of one host.
+// lookupTimeout limits the DNS lookups of all hosts together.
 const lookupTimeout = 3 * time.Second
 
-// migrationAliases returns the IP addresses of a host that follows ZooKeeper. With sslQuorum, ZooKeeper 3.10 looks for the address of a
-// connecting member in its certificate, and not for its name.
-func (s *settings) migrationAliases(h host) (aliases []host) {
-	if _, isIP := h.ip(); isIP || !s.following() {
-		return nil
-	}
+// resolver is implemented by net.Resolver.
+type resolver interface {
+	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
+}
+
+// lookUpHosts returns the IP addresses of each host that is a name, and warns if other machines can see none of them. With sslQuorum,
+// ZooKeeper 3.10 looks for the address of a connecting member in its certificate, and not for its name.
+func (b *batch) lookUpHosts(hosts []host, r resolver) map[host][]host {
+	names := slices.DeleteFunc(slices.Clone(hosts), func(h host) bool {
+		_, isIP := h.ip()
+		return isIP
+	})
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", string(h)) // printMigration has the remedy
-	for _, address := range addresses {
-		aliases = append(aliases, host(address.Unmap().WithZone("").String()))
+	found := make([][]netip.Addr, len(names))
+	var lookups sync.WaitGroup
+	for i, h := range names {
+		lookups.Go(func() { found[i], _ = r.LookupNetIP(ctx, "ip", string(h)) }) // the warning has the remedy for any error
 	}
-	return aliases
+	lookups.Wait()
+	addresses := map[host][]host{}
+	for i, h := range names {
+		for _, address := range found[i] {
+			addresses[h] = append(addresses[h], host(address.Unmap().WithZone("").String()))
+		}
+		if slices.ContainsFunc(addresses[h], func(address host) bool { return !address.loopback() }) {
+			continue
+		}
+		problem := "resolves only to a loopback address"
+		if len(found[i]) == 0 {
+			problem = "does not resolve"
+		}
+		b.warn("%s %s here, but ZooKeeper 3.10 with sslQuorum needs its IP address in its certificate: "+
+			"in that case, run troupe cert renew %[1]s --alias IP --dir %[3]s", h, problem, text.ShellWord(b.dir))
+	}
+	return addresses
 }
 
 // startMigration gives a generated configuration the first form.
@@ -145,6 +171,4 @@ func (i *initCommand) printMigration(out io.Writer) {
 	fmt.Fprintf(out, "\nThe members follow ZooKeeper, and accept clients without TLS or a login on port %d. Before you start them, copy\n"+
 		"ZooKeeper's tickTime, limits and logins into each zoo.cfg. The further steps are in troupe help migration. The last one is:\n\n"+
 		"  troupe init --finish-migration --out %s\n", i.settings.PlaintextPort, text.ShellWord(i.out))
-	fmt.Fprintf(out, "\nWith sslQuorum, ZooKeeper 3.10 needs each member's IP address in its certificate. The certificates have those that\n"+
-		"the names resolve to here. To add another: troupe cert renew HOST --alias IP --dir %s\n", text.ShellWord(i.out))
 }
