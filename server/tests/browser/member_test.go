@@ -49,6 +49,16 @@ func TestMemberPage(t *testing.T) {
 	s.see("No member has the id 9")
 }
 
+func TestMemberPageShowsNoZxidBeforeTheMemberServes(t *testing.T) {
+	s := open(t, servertest.Options{Voters: 3})
+	s.create(s.connect(), "/orders", "")
+	s.StopAll()
+	s.Members[0].Start()
+	s.visit("/console/member?id=1")
+	s.see("Last zxid")
+	s.await(`[...document.querySelectorAll("dt")].some(dt => dt.innerText === "Last zxid" && dt.nextSibling.innerText.startsWith("unknown"))`)
+}
+
 // countRequests makes the page count its requests to a path in window.requests.
 const countRequests = `(original => {
 	window.requests = 0;

@@ -18,13 +18,15 @@ export function Replication({ report, member }) {
   const { facts } = member;
   const { role, more } = roleOf(member);
   const leads = member.id === report.leader;
+  // A member that has not served since its start reports zeros, whatever its disk holds.
+  const hasZxid = facts && (facts.znodes > 0 || facts.zxid !== "0x0");
   return html`<section class="card" aria-label="Role">
     <header><h2>Role</h2><span class="dim">${member.role === "participant" ? "voter" : member.role && "does not vote"}</span></header>
     <p class="member-lead"><span class="big">${role}</span> <span class="dim">${visible(more)}</span></p>
     <${Rows} rows=${[
       ["Lag", member.id !== 0 && behind(report, member)],
       ["Leader", !leads && report.leader !== 0 && html`<a href=${to("member", { id: report.leader })}>server ${report.leader}</a>`],
-      ["Last zxid", facts && html`<span class="mono">${visible(facts.zxid)}</span>`],
+      ["Last zxid", hasZxid ? html`<span class="mono">${visible(facts.zxid)}</span>` : facts && "unknown while it is not serving clients"],
       ["Clients", facts && noun(facts.connections, "connection")],
       ["Outstanding", facts && noun(facts.outstanding_requests, "request")],
       ["Uptime", facts && span(facts.uptime_seconds * 1000)],
