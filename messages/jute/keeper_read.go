@@ -161,47 +161,27 @@ type KeeperReadResult struct {
 
 // DecodeKeeperReadResults reads the results of a multiRead in Keeper's form.
 func DecodeKeeperReadResults(d *Decoder) (list []KeeperReadResult) {
-	for r, ok := decodeKeeperReadResult(d); ok; r, ok = decodeKeeperReadResult(d) {
+	for {
+		h := DecodeMultiHeader(d)
+		r := KeeperReadResult{Op: h.Op, Err: h.Err}
+		switch {
+		case h.Done || d.Err() != nil:
+			return list
+		case h.Op == messages.OpError:
+			d.fail("the result has ZooKeeper's form of an error")
+		case h.Err != messages.ErrOK:
+		case h.Op == messages.OpExists:
+			r.Stat = DecodeStat(d)
+		case h.Op == messages.OpGetData:
+			r.Value, r.Stat = d.Buffer(), DecodeStat(d)
+		case h.Op.Base() == messages.OpGetChildren:
+			reply := DecodeChildrenReply(d, h.Op)
+			r.Names, r.Stat = reply.Children, reply.Stat
+		case h.Op.IsKeeper() && !h.Op.IsWrite():
+			r.ListReply = DecodeListReply(d, h.Op)
+		default:
+			d.fail("unknown multiRead result type %d", h.Op)
+		}
 		list = append(list, r)
 	}
-	return list
-}
-
-// FirstReadError returns the code of the first failed operation in the results of a multiRead, and its position counted from 1. It returns
-// zeros if there is none. Up to that operation's header, ZooKeeper's form equals Keeper's.
-func FirstReadError(d *Decoder) (code messages.ErrCode, position int) {
-	for position = 1; ; position++ {
-		r, ok := decodeKeeperReadResult(d)
-		if !ok {
-			return messages.ErrOK, 0
-		}
-		if r.Err != messages.ErrOK {
-			return r.Err, position
-		}
-	}
-}
-
-// decodeKeeperReadResult reads the next result. ok is false at the end, and after an error.
-func decodeKeeperReadResult(d *Decoder) (r KeeperReadResult, ok bool) {
-	h := DecodeMultiHeader(d)
-	r = KeeperReadResult{Op: h.Op, Err: h.Err}
-	switch {
-	case h.Done || d.Err() != nil:
-		return r, false
-	case h.Op == messages.OpError:
-		d.fail("the result has ZooKeeper's form of an error")
-	case h.Err != messages.ErrOK:
-	case h.Op == messages.OpExists:
-		r.Stat = DecodeStat(d)
-	case h.Op == messages.OpGetData:
-		r.Value, r.Stat = d.Buffer(), DecodeStat(d)
-	case h.Op.Base() == messages.OpGetChildren:
-		reply := DecodeChildrenReply(d, h.Op)
-		r.Names, r.Stat = reply.Children, reply.Stat
-	case h.Op.IsKeeper() && !h.Op.IsWrite():
-		r.ListReply = DecodeListReply(d, h.Op)
-	default:
-		d.fail("unknown multiRead result type %d", h.Op)
-	}
-	return r, true
 }
