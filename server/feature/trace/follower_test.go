@@ -197,7 +197,8 @@ func TestMultiReadIsNotCopied(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		r.conn.Output(frame, nil)
 		runtime.ReadMemStats(&after)
-		if got, allocated := summary(s), int(after.TotalAlloc-before.TotalAlloc); got != want || allocated > len(value)/2 {
+		allocated := int(after.TotalAlloc - before.TotalAlloc)
+		if got := summary(s); got != want || allocated > len(value)/2 {
 			t.Errorf("%q: got %q, and allocated %d bytes", query, got, allocated)
 		}
 	}
