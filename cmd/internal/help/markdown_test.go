@@ -100,7 +100,8 @@ func (r Reference) writeFlagsOf(b *strings.Builder, c *cobra.Command, shared []s
 		var names []string
 		for _, f := range g.flags {
 			if i := slices.Index(own, f); i >= 0 {
-				own, names = slices.Delete(own, i, i+1), append(names, mention(f, shared))
+				own = slices.Delete(own, i, i+1)
+				names = append(names, mention(f, shared))
 			}
 		}
 		if len(names) == len(g.flags) {
