@@ -213,7 +213,7 @@ func TestStoredUsersOnAnOpenServer(t *testing.T) {
 
 	mustRunUser(t, m, "admin:found", "secret", "add ann --role admin --password-stdin")
 	logIn := func() []string {
-		r := m.HTTP(http.MethodPost, "/console/api/login", "", basicLogin("ann:secret")...)
+		r := m.HTTP(http.MethodPost, "/console/api/login", `{"user":"ann","password":"secret"}`, "X-Troupe-Login", "page")
 		cookie, attributes, _ := strings.Cut(r.Header.Get("Set-Cookie"), ";")
 		if !strings.Contains(attributes, "HttpOnly; SameSite=Strict") {
 			t.Fatalf("login: %+v", r)

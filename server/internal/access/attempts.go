@@ -1,6 +1,8 @@
 package access
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
 	"maps"
 	"sync"
 	"time"
@@ -43,4 +45,38 @@ func (a *attempts) failed(user string) {
 		}
 	}
 	a.expiry[user] = max(a.expiry[user], now) + attemptsInterval.Microseconds()
+}
+
+// repeatPeriod is how often the same wrong credentials from a proxy count as a failed login.
+const repeatPeriod = time.Minute
+
+// repeats recognizes wrong credentials that have just been counted. A proxy with its own login sends them with every request of a page,
+// and must not lock out the user of the same name. A repetition is no new guess, so it does not matter who really sent it.
+type repeats struct {
+	now func() int64 // monotonic time in µs
+	key []byte
+
+	mu     sync.Mutex
+	expiry map[string]int64 // by hash
+}
+
+func (r *repeats) hash(text string) string {
+	mac := hmac.New(sha256.New, r.key)
+	mac.Write([]byte(text))
+	return string(mac.Sum(nil))
+}
+
+// seen reports whether a hash was recorded within repeatPeriod, and records it otherwise. If too many are tracked, it clears the table.
+func (r *repeats) seen(hash string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := r.now()
+	if r.expiry[hash] > now {
+		return true
+	}
+	if len(r.expiry) >= maxTrackedUsers {
+		clear(r.expiry)
+	}
+	r.expiry[hash] = now + repeatPeriod.Microseconds()
+	return false
 }

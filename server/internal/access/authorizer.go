@@ -49,6 +49,7 @@ type Authorizer struct {
 	o        Options
 	attempts attempts // failed logins
 	audited  attempts // rejections in the audit log
+	repeats  repeats
 	logins   consoleLogins
 }
 
@@ -57,26 +58,31 @@ func New(o Options) *Authorizer {
 	now := o.Runtime.Clock.MonoUs
 	return &Authorizer{
 		o: o, attempts: attempts{now: now, expiry: map[string]int64{}}, audited: attempts{now: now, expiry: map[string]int64{}},
-		logins: consoleLogins{issuer: rand.Text()},
+		repeats: repeats{now: now, key: []byte(rand.Text()), expiry: map[string]int64{}}, logins: consoleLogins{issuer: rand.Text()},
 	}
 }
 
 // Authorize identifies the caller and applies a rule. The returned request carries the caller in its context, whether or not it is
 // authorized.
 func (z *Authorizer) Authorize(r *http.Request, rule Rule) (*http.Request, *Rejection) {
+	r = withLoginForm(r)
 	c := z.identify(r)
 	var f *Rejection
 	if rule.Need != Nobody { // probes must stay cheap, and must not reveal whether a password is correct
 		f = z.decide(r, &c, rule)
 	}
+	sender, wrong := c, f != nil && !c.repeated
 	if f != nil && f.Status != http.StatusForbidden && hasProxyCredentials(r) { // they were meant for the proxy, not for this server
 		r = r.Clone(r.Context())
 		r.Header.Del("Authorization")
-		return z.Authorize(r, rule)
+		c = z.identify(r)
+		f = z.decide(r, &c, rule)
 	}
 	if f != nil {
 		f.ownLogin = r.Header.Get(ownLoginHeader) != ""
-		z.audit(&c, cmp.Or(rule.Name, r.Pattern))
+	}
+	if f != nil || wrong {
+		z.audit(&sender, cmp.Or(rule.Name, r.Pattern))
 	}
 	return r.WithContext(context.WithValue(untilRevoked(r.Context(), &c), callerKey{}, c)), f
 }

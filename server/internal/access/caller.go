@@ -1,7 +1,6 @@
 package access
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/base64"
@@ -41,6 +40,8 @@ type Caller struct {
 	verified      bool                // it has that user's password
 	wrongPassword bool                // it has another password
 	tried         string              // the key for counting failed logins
+	proxied       string              // a keyed hash of it, if a proxy may have sent it
+	repeated      bool                // it is a proxy's, and has recently been counted as a failed login
 }
 
 func (c *Caller) has(scheme string) bool {
@@ -86,13 +87,32 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 	return c
 }
 
+// credentials is the content of an Authorization header.
+type credentials struct {
+	scheme, text   string
+	user, password string // text before and after its first colon
+	basic          bool   // the header has HTTP's form of the digest scheme
+}
+
+// credentialsOf parses the Authorization header, and reports whether it is well-formed.
+func credentialsOf(r *http.Request) (cr credentials, ok bool) {
+	scheme, text, _ := strings.Cut(strings.TrimSpace(r.Header.Get("Authorization")), " ")
+	cr.scheme, cr.text = strings.ToLower(scheme), strings.TrimSpace(text)
+	if cr.scheme == "basic" {
+		decoded, err := base64.StdEncoding.DecodeString(cr.text)
+		if err != nil {
+			return cr, false
+		}
+		cr.basic, cr.scheme, cr.text = true, messages.SchemeDigest, string(decoded)
+	}
+	cr.user, cr.password, ok = strings.Cut(cr.text, ":")
+	return cr, ok || cr.scheme != messages.SchemeDigest // possibly a bare password, which the audit log would record as a user name
+}
+
 // authenticateHeader adds the identities that the Authorization header or the console's cookie proves. Rejected credentials add no
 // identity.
 func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 	header := strings.TrimSpace(r.Header.Get("Authorization"))
-	if r.Pattern == LoginPattern {
-		header = cmp.Or(r.Header.Get(credentialsHeader), header)
-	}
 	z.o.Auth.StoredUsers().Refresh()
 	c.lifetime = z.lifetimeOf(c.IDs)
 	if login := z.loginOf(r); login != nil && (header == "" || hasProxyCredentials(r)) {
@@ -103,30 +123,20 @@ func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 	if header == "" {
 		return
 	}
-	scheme, credentials, _ := strings.Cut(header, " ")
-	scheme, credentials = strings.ToLower(scheme), strings.TrimSpace(credentials)
-	if scheme == "basic" {
-		text, err := base64.StdEncoding.DecodeString(credentials)
-		if err != nil {
-			c.refused = true
-			return
-		}
-		c.basic, scheme, credentials = true, messages.SchemeDigest, string(text)
-	}
-	user, password, whole := strings.Cut(credentials, ":")
-	if scheme == messages.SchemeDigest && !whole { // possibly a bare password, which the audit log would record as a user name
+	cr, ok := credentialsOf(r)
+	if c.basic = cr.basic; !ok {
 		c.refused = true
 		return
 	}
-	c.tried = network(c.Address) + " " + scheme + " " + user
+	c.tried = network(c.Address) + " " + cr.scheme + " " + cr.user
 	if hasProxyCredentials(r) {
-		c.tried = "proxy " + c.tried // the proxy's password for a user must not lock that user out
+		c.proxied = z.repeats.hash(c.tried + ":" + cr.password)
 	}
-	c.fromHeader = z.authenticate(c, z.peer(r), scheme, []byte(credentials))
-	if scheme == messages.SchemeDigest {
-		lifetime := z.o.Auth.StoredUsers().Lifetime(user) // precedes the check, so that a concurrent removal is not missed
+	c.fromHeader = z.authenticate(c, z.peer(r), cr.scheme, []byte(cr.text))
+	if cr.scheme == messages.SchemeDigest {
+		lifetime := z.o.Auth.StoredUsers().Lifetime(cr.user) // precedes the check, so that a concurrent removal is not missed
 		var ids []messages.Identity
-		ids, c.passwordUser = z.o.Auth.SASL().Login(user, password)
+		ids, c.passwordUser = z.o.Auth.SASL().Login(cr.user, cr.password)
 		c.add(ids...)
 		if c.fromPassword = ids; len(ids) > 0 {
 			c.lifetime = lifetime

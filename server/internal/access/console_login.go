@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -26,8 +28,25 @@ const (
 // LoginPattern is the route of Authorizer.LogIn.
 const LoginPattern = "POST /console/api/login"
 
-// credentialsHeader replaces the Authorization header in a page's login, because a proxy with its own login needs or overwrites that one.
-const credentialsHeader = "X-Troupe-Authorization" //nolint:gosec // it is the name of a header
+const maxLoginBytes = 64 << 10
+
+// withLoginForm returns a page's login with the credentials from its body in the Authorization header, and any other request unchanged.
+// A page cannot use that header itself, because a proxy with its own login needs or overwrites it.
+func withLoginForm(r *http.Request) *http.Request {
+	if r.Pattern != LoginPattern || r.Header.Get(ownLoginHeader) == "" {
+		return r
+	}
+	var form struct {
+		User     *string `json:"user"`
+		Password string  `json:"password"`
+	}
+	if json.NewDecoder(io.LimitReader(r.Body, maxLoginBytes)).Decode(&form) != nil || form.User == nil {
+		return r
+	}
+	r = r.Clone(r.Context())
+	r.SetBasicAuth(*form.User, form.Password)
+	return r
+}
 
 // hasProxyCredentials reports whether a page's request has an Authorization header that the page did not send. It counts only if the
 // request has no valid cookie, and is ignored if this server rejects it.
@@ -118,7 +137,7 @@ func (z *Authorizer) valid(l *consoleLogin) bool {
 	return l.ctx.Err() == nil && z.o.Runtime.Clock.MonoUs() < l.expires
 }
 
-// LogIn handles an authorized request with HTTP basic authentication, and responds with a cookie that stands for those credentials.
+// LogIn handles an authorized request with a user name and a password, and responds with a cookie that stands for those credentials.
 func (z *Authorizer) LogIn(w http.ResponseWriter, r *http.Request) {
 	c := CallerOf(r.Context())
 	if !c.basic || c.refused && !c.verified {
@@ -132,9 +151,9 @@ func (z *Authorizer) LogIn(w http.ResponseWriter, r *http.Request) {
 		ids: slices.Concat(c.fromHeader, c.fromPassword), network: network(c.Address),
 		expires: z.o.Runtime.Clock.MonoUs() + loginLifetime.Microseconds(),
 	}
-	if user, password, ok := r.BasicAuth(); ok && c.verified { // otherwise MD5 may be forbidden
-		if secret := digestmd5.Clients.Secrets(user, password)[0]; z.accepts(user, secret) {
-			l.user, l.secret = user, &secret
+	if cr, _ := credentialsOf(r); c.verified { // otherwise MD5 may be forbidden
+		if secret := digestmd5.Clients.Secrets(cr.user, cr.password)[0]; z.accepts(cr.user, secret) {
+			l.user, l.secret = cr.user, &secret
 		}
 	}
 	l.ctx, l.cancel = context.WithCancel(c.lifetime)

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -200,30 +201,33 @@ func TestRootACLGrantsNoWord(t *testing.T) {
 	}
 }
 
-// TestProxyCredentials checks that a proxy's Authorization header neither hides a page's login nor locks its user out, that it still
-// counts if it is valid, and that it offers no unlimited guesses.
+// fromPage authorizes a request of a page for the role admin.
+func (s *setup) fromPage(t *testing.T, pattern, body string, headers ...string) (*http.Request, *Rejection) {
+	r := requestFrom(t.Context(), "10.0.0.1")
+	r.Pattern, r.Body = pattern, io.NopCloser(strings.NewReader(body))
+	r.Header.Set(ownLoginHeader, "page")
+	for pair := range slices.Chunk(headers, 2) {
+		r.Header.Set(pair[0], pair[1])
+	}
+	return s.authorizer.Authorize(r, Rule{Need: Admin})
+}
+
+// TestProxyCredentials checks that a proxy's Authorization header neither hides a page's login nor locks its user out, and that it still
+// counts if it is valid.
 func TestProxyCredentials(t *testing.T) {
 	s := newSetup(t, func(o *Options) { withSASL(t, o) })
-	send := func(pattern string, headers ...string) (*http.Request, *Rejection) {
-		r := requestFrom(t.Context(), "10.0.0.1")
-		r.Pattern = pattern
-		r.Header.Set(ownLoginHeader, "page")
-		for pair := range slices.Chunk(headers, 2) {
-			r.Header.Set(pair[0], pair[1])
-		}
-		return s.authorizer.Authorize(r, Rule{Need: Admin})
-	}
-	right := basic("admin:sasl-pw")
 	foreign := basic("admin:other")
-	if _, f := send("", "Authorization", right); f != nil {
+	if _, f := s.fromPage(t, "", "", "Authorization", basic("admin:sasl-pw")); f != nil {
 		t.Errorf("valid credentials from the proxy: %+v", f)
 	}
-	for _, header := range append(slices.Repeat([]string{foreign}, 2*attemptsBurst), right) {
-		if _, f := send("", "Authorization", header); f == nil || f.Status != http.StatusUnauthorized || strings.Contains(f.Text, "wrong") {
+	for range 1000 {
+		s.clock.us += 1e6
+		_, f := s.fromPage(t, "", "", "Authorization", foreign)
+		if f == nil || f.Status != http.StatusUnauthorized || strings.Contains(f.Text, "wrong") {
 			t.Fatalf("without a login: %+v", f)
 		}
 	}
-	r, f := send(LoginPattern, "Authorization", foreign, credentialsHeader, right)
+	r, f := s.fromPage(t, LoginPattern, `{"user":"admin","password":"sasl-pw"}`, "Authorization", foreign)
 	if f != nil {
 		t.Fatalf("login: %+v", f)
 	}
@@ -231,8 +235,40 @@ func TestProxyCredentials(t *testing.T) {
 	s.authorizer.LogIn(w, r)
 	cookie, _, _ := strings.Cut(w.Header().Get("Set-Cookie"), ";")
 	for _, header := range []string{foreign, basic("amy:sasl-pw"), "Bearer token"} {
-		if _, f := send("", "Authorization", header, "Cookie", cookie); f != nil {
+		if _, f := s.fromPage(t, "", "", "Authorization", header, "Cookie", cookie); f != nil {
 			t.Errorf("with a login and %q: %+v", header, f)
 		}
+	}
+}
+
+// TestPagesShareTheLimit checks that wrong passwords in a page's requests count against the usual limit, and are audited with their user.
+func TestPagesShareTheLimit(t *testing.T) {
+	audited := 0
+	s := newSetup(t, func(o *Options) {
+		withSASL(t, o)
+		o.Audit = func(ids []messages.Identity, _, _ string, _ bool) {
+			if slices.ContainsFunc(ids, func(id messages.Identity) bool { return auth.UserName(id) == "admin" }) {
+				audited++
+			}
+		}
+	})
+	for i := range attemptsBurst {
+		s.fromPage(t, "", "", "Authorization", basic(fmt.Sprint("admin:wrong", i)))
+	}
+	if audited != attemptsBurst {
+		t.Errorf("%d of %d wrong passwords were audited", audited, attemptsBurst)
+	}
+	right := basic("admin:sasl-pw")
+	if got := s.ask(t, "10.0.0.1", "10.0.0.2", "Authorization", right); got != http.StatusTooManyRequests {
+		t.Errorf("a script gets the status %d", got)
+	}
+	s.fromPage(t, "", "", "Authorization", basic("admin:unchecked"))
+	if _, f := s.fromPage(t, "", "", "Authorization", right); f == nil {
+		t.Error("a page may try another password")
+	}
+	s.clock.us += attemptsInterval.Microseconds()
+	s.fromPage(t, "", "", "Authorization", basic("admin:unchecked"))
+	if _, f := s.fromPage(t, "", "", "Authorization", right); f == nil {
+		t.Error("a password that the limit had refused counts as a repetition")
 	}
 }

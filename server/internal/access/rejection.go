@@ -129,6 +129,10 @@ func (z *Authorizer) remedy(c *Caller, rule Rule) string {
 }
 
 func (z *Authorizer) loginFailed(c *Caller) {
+	c.repeated = c.proxied != "" && z.repeats.seen(c.proxied)
+	if c.repeated {
+		return
+	}
 	z.attempts.failed(c.tried)
 	z.log("admin credentials", c).Msg("rejected an HTTP request: invalid credentials")
 }

@@ -25,8 +25,7 @@ export const user = {
   get: () => localStorage.getItem(userKey) ?? "",
   /** Logs in, or throws a Failure. @param {string} name @param {string} password */
   set: async (name, password) => {
-    const bytes = new TextEncoder().encode(`${name}:${password}`);
-    await ask("/console/api/login", { method: "POST", authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` });
+    await ask("/console/api/login", { body: { user: name, password } }); // a proxy may need the Authorization header for itself
     localStorage.setItem(userKey, name);
   },
   /** Logs out, or throws a Failure. */
@@ -47,8 +46,7 @@ export const writing = {
 /**
  * Sends a request and returns the raw response. It throws a Failure if the server is unreachable or returns an error status.
  * @param {string} path a route of the server, without the prefix
- * @param {{query?: Record<string, string | number | boolean | undefined>, body?: unknown, method?: string, signal?: AbortSignal,
- *   authorization?: string}} [options]
+ * @param {{query?: Record<string, string | number | boolean | undefined>, body?: unknown, method?: string, signal?: AbortSignal}} [options]
  * @returns {Promise<Response>}
  */
 export async function ask(path, options = {}) {
@@ -58,7 +56,6 @@ export async function ask(path, options = {}) {
   }
   /** @type {Record<string, string>} */
   const headers = {};
-  if (options.authorization) headers["X-Troupe-Authorization"] = options.authorization; // a proxy may need the standard header
   // The header makes the server accept the login cookie, and suppresses the browser's password prompt.
   headers["X-Troupe-Login"] = "page";
   if (prefix) headers["X-Troupe-Prefix"] = prefix;
