@@ -21,6 +21,8 @@ type Subtree struct {
 	// The time and session of the deletion. Both are zero if a transaction was requested.
 	TimeMs  int64
 	Session messages.SessionID
+	// Notes has sentences about earlier deletes of that session that may or may not belong to the deletion.
+	Notes []string
 
 	intact messages.Zxid // the last transaction before the deletion started, or At
 }
@@ -34,11 +36,12 @@ type Listing struct {
 	Total   int    `json:"total"` // nodes on all pages
 	// Nodes lists parents first, and siblings by name. Each entry describes a node's last value, and has a zxid at which Value finds it.
 	Nodes []Change `json:"nodes"`
+	Notes []string `json:"notes,omitempty"`
 }
 
 // List returns up to limit nodes, after skipping some.
 func (s *Subtree) List(skip, limit int) *Listing {
-	l := &Listing{Path: s.Path, Zxid: s.At.String(), TimeMs: s.TimeMs, Nodes: []Change{}}
+	l := &Listing{Path: s.Path, Zxid: s.At.String(), TimeMs: s.TimeMs, Nodes: []Change{}, Notes: s.Notes}
 	if s.Session != 0 {
 		l.Session = s.Session.String()
 	}
@@ -58,13 +61,9 @@ func (s *Subtree) List(skip, limit int) *Listing {
 // ErrNotDeleted indicates that no deletion of the node was found.
 var ErrNotDeleted = errors.New("no deletion of the node was found in this server's log")
 
-// maxDeleteGapMs is the longest pause, in milliseconds, between two deletes that belong to the deletion of one subtree. A client
-// deletes a subtree node by node, children first, while other clients may keep working.
-const maxDeleteGapMs = 60_000
-
 // Find reconstructs the subtree at path as it was right after the given zxid. If the zxid is 0, Find returns the subtree as it was
 // before its most recent deletion. That deletion includes the descendants that the same session deleted immediately before the node
-// itself.
+// itself; see run.
 func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtree, error) {
 	r, err := s.open(ctx, at)
 	if err != nil {
@@ -91,14 +90,7 @@ func (r *reader) subtree(path string, d *run) (*Subtree, error) {
 	if d.first != 0 {
 		intact = d.first - 1
 	}
-	return &Subtree{Path: path, At: d.last, Tree: state.Tree, TimeMs: d.timeMs, Session: d.session, intact: intact}, nil
-}
-
-// run is an unbroken sequence of deletes below a path by one session.
-type run struct {
-	session         messages.SessionID
-	first, last     messages.Zxid
-	firstMs, timeMs int64 // of the first and the last delete
+	return &Subtree{Path: path, At: d.last, Tree: state.Tree, TimeMs: d.timeMs, Session: d.session, Notes: d.notes(), intact: intact}, nil
 }
 
 // lastDeletion returns the subtree before the run of deletes that most recently deleted the node.
@@ -136,12 +128,8 @@ func (r *reader) lastDeletion(path string) (*Subtree, error) {
 				case c.Ephemeral:
 					return
 				}
-				now := runs[t.Session]
-				if now == nil || t.Seen-now.timeMs > maxDeleteGapMs {
-					now = &run{session: t.Session, first: t.Zxid, firstMs: t.Seen}
-					runs[t.Session] = now
-				}
-				now.last, now.timeMs = t.Zxid, t.Seen
+				now := runs[t.Session].add(t, c.Path)
+				runs[t.Session] = now
 				if c.Path == path {
 					last = now
 					delete(runs, t.Session)

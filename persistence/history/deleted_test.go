@@ -3,7 +3,9 @@ package history_test
 import (
 	"errors"
 	"fmt"
+	"path"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -236,5 +238,53 @@ func TestListedNodesHaveTheirValues(t *testing.T) {
 	k.expect("values", values, "/app/a", "late")
 	if l := found.List(0, 1); len(l.Nodes) != 1 || l.Total != 3 {
 		t.Errorf("the first page is %+v", l)
+	}
+}
+
+// TestCommandsOfOneSession deletes the children a to d of /app, and then /app, which is written as a dot. In a script, "a" is a single
+// delete, "[ab]" a multi, "read" a request that is not logged, and "pause" five seconds.
+func TestCommandsOfOneSession(t *testing.T) {
+	for _, c := range []struct{ name, script, restored, note string }{
+		{"delete and deleteall", "a pause read [bcd.]", "bcd", "/app/a are not included"},
+		{"two deletealls", "[a] pause read [b] pause read [cd.]", "cd", "/app/b are not included"},
+		{"deleteall and delete", "[abc] read [d] pause .", "", "/app/d are not included"},
+		{"no pause, or a batch sent again", "a read [bcd.]", "abcd", "/app/a are included"},
+		{"Kazoo or Curator", "a read b read c read d .", "abcd", ""},
+		{"Kazoo or Curator with a retry", "a read b pause read c read d .", "abcd", "/app/b are included"},
+		{"batches", "[ab] read [cd] [.]", "abcd", ""},
+		{"batches with a stall", "[ab] pause read [cd] [.]", "abcd", "/app/b are included"},
+		{"batches of one with a stall", "[a] pause [b] pause read [c] [d] [.]", "abcd", "/app/b are included"},
+		{"batches with a lost reply", "[ab] pause read c d [.]", "abcd", "/app/b are included"},
+	} {
+		k := newKit(t)
+		for _, path := range []string{"/app", "/app/a", "/app/b", "/app/c", "/app/d"} {
+			k.create(ann, path, "")
+		}
+		now := int64(k.next) * 1000
+		for step := range strings.FieldsSeq(c.script) {
+			if step == "pause" {
+				now += 5000
+				continue
+			}
+			k.xid++
+			var multi messages.MultiTxn
+			for _, name := range strings.Trim(step, "[]") {
+				multi.Ops = append(multi.Ops, messages.MultiOp{Op: messages.OpDelete, Body: &messages.DeleteTxn{Path: path.Join("/app", string(name))}})
+			}
+			if step[0] == '[' {
+				k.doAt(now, ann, messages.OpMulti, &multi)
+			} else if step != "read" {
+				k.doAt(now, ann, messages.OpDelete, multi.Ops[0].Body)
+			}
+		}
+		found, err := history.Find(t.Context(), k.source(), "/app", 0)
+		disktest.Must(t, err)
+		restored := ""
+		for _, n := range nodesOf(found)[1:] {
+			restored += messages.BaseName(n.Path)
+		}
+		if notes := strings.Join(found.Notes, " "); restored != c.restored || !strings.Contains(notes, c.note) || (notes == "") != (c.note == "") {
+			t.Errorf("%s: restored %q, want %q; notes: %s", c.name, restored, c.restored, notes)
+		}
 	}
 }

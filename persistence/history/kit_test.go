@@ -17,6 +17,7 @@ type kit struct {
 	store *persistence.Store
 	state *persistence.Recovered
 	next  uint32
+	xid   int32 // of the next transactions
 }
 
 const (
@@ -46,7 +47,7 @@ func (k *kit) do(by messages.SessionID, op messages.OpCode, body messages.TxnBod
 
 func (k *kit) doAt(ms int64, by messages.SessionID, op messages.OpCode, body messages.TxnBody) messages.Zxid {
 	k.t.Helper()
-	h := messages.TxnHeader{Zxid: messages.MakeZxid(1, k.next), Time: ms, Session: by, Op: op}
+	h := messages.TxnHeader{Zxid: messages.MakeZxid(1, k.next), Time: ms, Session: by, Xid: k.xid, Op: op}
 	k.next++
 	encoded, err := messages.EncodeTxn(&h, body)
 	disktest.Must(k.t, err)

@@ -192,13 +192,14 @@
       parameters: {path: the node (required), zxid: the transaction (required)}
     GET /history/deleted:
       help: Up to 1,000 nodes of a deleted subtree.
-      parameters: {path: the subtree (required), skip: the offset}
+      parameters: {path: the subtree (required), skip: the offset, zxid: the expected deletion}
     POST /undelete:
       help: Restores a deleted subtree, and streams its progress as JSON lines.
       parameters:
         path: the subtree (required)
         as: restore it at this path
         at: use its state immediately after this zxid
+        zxid: the expected deletion
         dry_run: only report what would change
 
 - title: Stages
@@ -251,7 +252,7 @@
     GET /console/manual/{picture}: {help: A screenshot of the manual.}
     GET /console/api/manual: {help: All pages of the manual.}
     GET /console/api/settings: {help: "Each configuration key with its description and value, without secrets."}
-    POST /console/api/login: {help: Exchanges basic credentials for a cookie.}
+    POST /console/api/login: {help: Exchanges credentials for a cookie.}
     POST /console/api/logout: {help: Ends the login and deletes its cookie.}
     GET /console/api/me: {help: "The caller's identities, the server's id and version, and the console's settings."}
     GET /console/api/overview: {help: "The status report for the first page, cached for one second."}

@@ -55,8 +55,9 @@ type valueRequest struct {
 var getDeleted = adminport.Endpoint[deletedRequest, *history.Listing]{Pattern: "GET /history/deleted", JSONErrors: true}
 
 type deletedRequest struct {
-	Path string `param:"path"`
-	Skip int    `param:"skip"`
+	Path string        `param:"path"`
+	Skip int           `param:"skip"`
+	Zxid messages.Zxid `param:"zxid" empty:""`
 }
 
 func checkPath(name, path string) error {
@@ -139,11 +140,25 @@ func (s *Service) deleted(c *feature.Call, q deletedRequest) (*history.Listing, 
 	if err != nil {
 		return nil, err
 	}
-	found, err := history.Find(c.Context(), from, q.Path, 0)
+	found, err := findSubtree(c.Context(), from, q.Path, 0, q.Zxid)
+	if err != nil {
+		return nil, err
+	}
+	return found.List(q.Skip, deletedPageSize), nil
+}
+
+// findSubtree is like history.Find. Unless shown is 0, it is the zxid of the deletion that the user has seen, and a later one is an error.
+// An earlier one is not, because Find ignores the sweep of a container that an interrupted undelete has left.
+func findSubtree(ctx context.Context, from history.Source, path string, at, shown messages.Zxid) (*history.Subtree, error) {
+	found, err := history.Find(ctx, from, path, at)
 	if err != nil {
 		return nil, BuildError(http.StatusNotFound, err)
 	}
-	return found.List(q.Skip, deletedPageSize), nil
+	if shown != 0 && (found.At > shown || shown > from.Upto) {
+		return nil, feature.Failf(http.StatusConflict, "the latest deletion of %s on this server is at %v, not at %v: find it again in the "+
+			"history of its parent", path, found.At, shown)
+	}
+	return found, nil
 }
 
 // nameUsers adds the user and address of each change's session.

@@ -28,20 +28,22 @@ var PutBack = adminport.Endpoint[UndeleteRequest, Undeletion]{Pattern: "POST /un
 
 // UndeleteRequest is the request of PutBack.
 type UndeleteRequest struct {
-	Path   string `param:"path"`
-	As     string `param:"as"` // restore it at this path
-	At     string `param:"at"` // use its state immediately after this zxid
-	DryRun bool   `param:"dry_run" empty:"true"`
+	Path   string        `param:"path"`
+	As     string        `param:"as"`            // restore it at this path
+	At     string        `param:"at"`            // use its state immediately after this zxid
+	Zxid   messages.Zxid `param:"zxid" empty:""` // of the deletion; a later one is refused
+	DryRun bool          `param:"dry_run" empty:"true"`
 }
 
 // Undeletion is one line of the /undelete response. The last line has Finished or Error set.
 type Undeletion struct {
-	Path      string `json:"path"`
-	As        string `json:"as"`      // the destination path
-	AtZxid    string `json:"at_zxid"` // the zxid of the deletion, or the requested zxid
-	DeletedMs int64  `json:"deleted_ms,omitempty"`
-	Session   string `json:"deleted_by_session,omitempty"`
-	User      string `json:"deleted_by_user,omitempty"` // set in a dry run, if it is known
+	Path      string   `json:"path"`
+	As        string   `json:"as"`      // the destination path
+	AtZxid    string   `json:"at_zxid"` // the zxid of the deletion, or the requested zxid
+	DeletedMs int64    `json:"deleted_ms,omitempty"`
+	Session   string   `json:"deleted_by_session,omitempty"`
+	User      string   `json:"deleted_by_user,omitempty"` // set in a dry run, if it is known
+	Notes     []string `json:"notes,omitempty"`           // see history.Subtree
 	Undeleted
 	DryRun   bool   `json:"dry_run"`
 	Finished bool   `json:"finished"`
@@ -72,11 +74,11 @@ func (s *Service) undelete(c *feature.Call, q UndeleteRequest, send func(...Unde
 	if err != nil {
 		return err
 	}
-	found, err := history.Find(c.Context(), from, out.Path, at)
+	found, err := findSubtree(c.Context(), from, out.Path, at, q.Zxid)
 	if err != nil {
-		return BuildError(http.StatusNotFound, err)
+		return err
 	}
-	out.AtZxid, out.DeletedMs = found.At.String(), found.TimeMs
+	out.AtZxid, out.DeletedMs, out.Notes = found.At.String(), found.TimeMs, found.Notes
 	if found.Session != 0 {
 		out.Session = found.Session.String()
 	}

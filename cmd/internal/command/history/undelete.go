@@ -137,6 +137,9 @@ func printPlan(w io.Writer, u *restore.Undeletion) {
 	} else {
 		fmt.Fprintf(w, "%s had %s in total at %s.\n", text.Printable(u.Path), text.Plural(u.Nodes, "node"), u.AtZxid)
 	}
+	for _, note := range u.Notes {
+		fmt.Fprintln(w, text.Printable(note))
+	}
 	if u.Existing > 0 {
 		fmt.Fprintf(w, "Already present at %s and left unchanged: %s.\n", text.Printable(u.As),
 			text.Plural(u.Existing, "node"))

@@ -14,7 +14,7 @@ import { ValueView } from "./valueview.js";
 
 /**
  * @typedef {import("./history.js").Change} Change
- * @typedef {{time_ms: number, session?: string, total: number, nodes: Change[]}} Listing the response of /history/deleted
+ * @typedef {{zxid: string, time_ms: number, session?: string, total: number, nodes: Change[], notes?: string[]}} Listing the response of /history/deleted
  */
 
 const pageSize = 1000; // nodes in a Listing
@@ -42,9 +42,9 @@ export function Deleted({ path, canWrite, onChange }) {
     <ul class="plain">${value?.changes.map(
       (
         one,
-      ) => html`<li key=${one.path} class="row"><a class="mono" href=${toNodes({ path: one.path, show: "deleted" })}><${Name} name=${nameOf(one.path)} /></a>
+      ) => html`<li key=${one.path} class="row"><a class="mono" href=${toNodes({ path: one.path, show: "deleted", deletion: one.zxid })}><${Name} name=${nameOf(one.path)} /></a>
       <span class="dim">${one.time_ms > 0 && ago(one.time_ms)} ${one.session && html`by <${Session} id=${one.session} />`} ${visible(one.user ?? "")} ${whyDeleted(one)}</span>
-      ${canWrite && html`<${Restore} path=${one.path} onDone=${restored} />`}</li>`,
+      ${canWrite && html`<${Restore} path=${one.path} zxid=${one.zxid} onDone=${restored} />`}</li>`,
     )}</ul>
     ${value?.more && limit === maxLimit && html`<p class="dim">Older deletions are not listed. To read one, go to its path.</p>`}
     <p class="row">
@@ -54,14 +54,15 @@ export function Deleted({ path, canWrite, onChange }) {
 }
 
 /**
- * A subtree as it was before its latest deletion. In the URL, `old` is the selected node and `skip` the start of the page.
+ * A subtree as it was before its latest deletion. In the URL, `old` is the selected node, `skip` the start of the page, and
+ * `deletion` the zxid that the deletion must have.
  * @param {{path: string, query: Record<string, string>, canWrite: boolean}} props
  */
 export function DeletedTree({ path, query, canWrite }) {
   const skip = Number(query.skip) || 0;
   const { value, error } = useAnswer(
-    (signal) => /** @type {Promise<Listing>} */ (get("/history/deleted", { query: { path, skip }, signal })),
-    [path, skip],
+    (signal) => /** @type {Promise<Listing>} */ (get("/history/deleted", { query: { path, skip, zxid: query.deletion }, signal })),
+    [path, skip, query.deletion],
   );
   const nodes = value?.nodes ?? [];
   const selected = nodes.find((one) => one.path === query.old) ?? nodes[0];
@@ -72,19 +73,20 @@ export function DeletedTree({ path, query, canWrite }) {
     title: visiblePath(one.path),
     content: html`<span class="found"><${Path} path=${one.path} /></span><span class="end dim">${bytes(one.bytes)}</span>`,
   }));
-  const page = (/** @type {number} */ at) => toNodes({ path, show: "deleted", skip: String(Math.max(at, 0)) });
+  const page = (/** @type {number} */ at) => toNodes({ path, show: "deleted", deletion: value?.zxid, skip: String(Math.max(at, 0)) });
   return html`<div class="two nodes">
     <section class="card" aria-label="Deleted nodes">
       <header><h1>Deleted: <span class="mono"><${Path} path=${path} /></span></h1></header>
       <${Problem} error=${error} />
       ${!value && !error && html`<p role="status">Reading the deleted nodes…</p>`}
       ${value && html`<p class="dim">${noun(value.total, "node")}, deleted at ${time(value.time_ms)} ${value.session && html`by <${Session} id=${value.session} />`}</p>`}
+      <${Notes} notes=${value?.notes} />
       ${selected && html`<${Rows} label="Deleted nodes" rows=${rows} current=${selected.path} />`}
       <p class="row">
         ${skip > 0 && html`<a href=${page(skip - pageSize)}>previous</a>`}
         ${value && skip + nodes.length < value.total && html`<a href=${page(skip + nodes.length)}>next</a>`}
         <a href=${toNodes({ path: parentOf(path), show: "history" })}>History of its parent</a>
-        ${value && canWrite && html`<${Restore} path=${path} onDone=${() => go(toNodes({ path }))} />`}
+        ${value && canWrite && html`<${Restore} path=${path} zxid=${value.zxid} onDone=${() => go(toNodes({ path }))} />`}
       </p>
     </section>
     ${selected && html`<${OldValue} key=${selected.path} node=${selected} />`}
@@ -104,17 +106,20 @@ function OldValue({ node: { path, zxid, version, time_ms: changed } }) {
   </section>`;
 }
 
-/** @param {{path: string, onDone: () => void}} props */
-function Restore({ path, onDone }) {
+/** @param {{notes?: string[]}} props */
+const Notes = ({ notes = [] }) => notes.map((note) => html`<p class="notice warn">${visible(note)}</p>`);
+
+/** @param {{path: string, zxid: string, onDone: () => void}} props zxid is that of the deletion */
+function Restore({ path, zxid, onDone }) {
   const [asking, setAsking] = useState(false);
   return html`<button type="button" class="link" onClick=${() => setAsking(true)}>Restore</button>
-    ${asking && html`<${PutBack} path=${path} onClose=${() => setAsking(false)} onDone=${onDone} />`}`;
+    ${asking && html`<${PutBack} path=${path} zxid=${zxid} onClose=${() => setAsking(false)} onDone=${onDone} />`}`;
 }
 
-/** @typedef {{nodes: number, missing: number, missing_bytes: number, existing_nodes: number, put: number, examples: string[], other_users?: string[], finished: boolean, error?: string}} Undeletion */
+/** @typedef {{nodes: number, missing: number, missing_bytes: number, existing_nodes: number, put: number, examples: string[], other_users?: string[], notes?: string[], finished: boolean, error?: string}} Undeletion */
 
-/** @param {{path: string, onClose: () => void, onDone: () => void}} props */
-function PutBack({ path, onClose, onDone }) {
+/** @param {{path: string, zxid: string, onClose: () => void, onDone: () => void}} props */
+function PutBack({ path, zxid, onClose, onDone }) {
   const [plan, setPlan] = useState(/** @type {Undeletion | undefined} */ (undefined));
   const [done, setDone] = useState(0);
   const [busy, setBusy] = useState(false);
@@ -129,7 +134,7 @@ function PutBack({ path, onClose, onDone }) {
         last = line;
         each(line);
       },
-      { method: "POST", query: { path, dry_run: dry } },
+      { method: "POST", query: { path, zxid, dry_run: dry } },
     );
     if (last?.error || !last?.finished)
       throw new Error(last?.error ?? "The connection to the server was lost before the restore finished.");
@@ -155,6 +160,7 @@ function PutBack({ path, onClose, onDone }) {
       plan &&
       html`<p>${noun(plan.missing, "node")} (${bytes(plan.missing_bytes)}) will be restored, with versions, timestamps and ACLs as of the deletion.
       ${plan.existing_nodes > 0 && ` ${noun(plan.existing_nodes, "existing node")} will not be changed.`}</p>
+      <${Notes} notes=${plan.notes} />
       ${plan.other_users && html`<p role="alert">The ACLs admit users that do not own this subtree: ${visible(plan.other_users.join(", "))}.</p>`}
       <ul class="plain mono">${plan.examples.map((one) => html`<li>${visiblePath(one)}</li>`)}</ul>`
     }
