@@ -1,12 +1,15 @@
 package console
 
 import (
+	"errors"
+	"net/http"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/tool/subtree"
 )
 
@@ -16,14 +19,16 @@ type Rights struct {
 	ACL     []Grant `json:"acl"`
 	Version *int32  `json:"aversion"` // the expected ACL version
 	Below   bool    `json:"below"`    // apply to the whole subtree
+	Digest  string  `json:"digest"`   // of the subtree that the user has confirmed; if it is absent, any matches
 }
 
 // Foreseen is a preview of an ACL change.
 type Foreseen struct {
-	LocksOut bool  `json:"locks_out"` // the user would lose the permission to change the ACL
-	Nodes    int64 `json:"nodes"`
-	Same     int64 `json:"same"`   // nodes that already have this ACL
-	Denied   int64 `json:"denied"` // nodes that the user may not read
+	LocksOut bool   `json:"locks_out"` // the user would lose the permission to change the ACL
+	Nodes    int64  `json:"nodes"`
+	Same     int64  `json:"same"`             // nodes that already have this ACL
+	Denied   int64  `json:"denied"`           // nodes that the user may not read
+	Digest   string `json:"digest,omitempty"` // of a subtree's nodes and ACLs
 }
 
 // Changed is the result of an ACL change.
@@ -67,11 +72,11 @@ func (s *Service) previewACL(r *Request, progress func(int)) (any, error) {
 	if f.LocksOut, err = subtree.LocksOut(r.Context(), c, acl); err != nil || !q.Below {
 		return f, err
 	}
-	all, err := subtree.CompareACL(r.Context(), subtree.Place{Client: c, Path: q.Path, Progress: progress}, acl, nil)
+	all, err := s.counter(subtree.Place{Client: c, Path: q.Path, Progress: progress}).CompareACL(r.Context(), acl)
 	if err != nil {
 		return nil, err
 	}
-	f.Nodes, f.Same, f.Denied = all.Nodes+all.Denied, all.Same, all.Denied
+	f.Nodes, f.Same, f.Denied, f.Digest = all.Nodes+all.Denied, all.Same, all.Denied, all.Digest()
 	return f, nil
 }
 
@@ -84,8 +89,12 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 	ctx := r.Context()
 	descendants := &subtree.Rights{}
 	if q.Below {
-		if descendants, err = subtree.CompareACL(ctx, subtree.Place{Client: c, Path: q.Path}, acl, nil); err != nil {
+		if descendants, err = s.counter(subtree.Place{Client: c, Path: q.Path}).CompareACL(ctx, acl); err != nil {
 			return nil, err
+		}
+		if q.Digest != "" && q.Digest != descendants.Digest() {
+			return nil, feature.Failf(http.StatusConflict, "another client has changed the nodes or ACLs of %s since the preview, so no ACL "+
+				"was set (%w)", q.Path, messages.ErrBadVersion)
 		}
 	}
 	_, err = r.writeIf(expectation{q.Target, -1, *q.Version}, messages.OpSetACL, func(version int32) client.Record {
@@ -100,10 +109,12 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 	}
 	out := &Changed{Why: []string{}}
 	out.Nodes, err = descendants.SetACL(ctx, c, acl, subtree.ACLOptions{
-		Version:  -1,
 		SkipTop:  true,
 		Progress: func(done, _ int) { progress(done) },
 		Left: func(path string, err error) {
+			if errors.Is(err, messages.ErrBadVersion) && client.RejectionOf(err) == nil {
+				err = conflict(path)
+			}
 			if out.Left++; out.Left <= maxReasons {
 				out.Why = append(out.Why, r.denied(err, "administer", path).Error())
 			}

@@ -43,6 +43,14 @@ type Deleted struct {
 	Nodes int64 `json:"nodes"`
 }
 
+// partialError is the error of a deletion that has removed some nodes, in this attempt or an earlier one.
+type partialError struct {
+	error
+	before messages.Zxid // the subtree was intact after this transaction
+}
+
+func (e *partialError) Unwrap() error { return e.error }
+
 // deleteNode deletes a node: POST /console/api/node/delete. The response is a stream of Work lines.
 func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
 	q := Deletion{Version: -1}
@@ -58,9 +66,19 @@ func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
 	// An undelete restores everything that one session deleted in a row, so each deletion needs its own. An interrupted deletion keeps its
 	// session for the next attempt.
 	r.purpose = "delete " + q.Path
+	var before messages.Zxid
+	if v := s.env.View(); v != nil {
+		before = v.Tree.LastZxid()
+	}
 	deleted, err := r.delete(&q, progress)
-	if err == nil || deleted == 0 {
+	if deleted == 0 {
+		before = 0
+	}
+	before = s.sessions.firstDelete(r.Caller, r.purpose, before)
+	if err == nil || before == 0 {
 		s.sessions.release(r.Caller, r.purpose)
+	} else {
+		err = &partialError{err, before}
 	}
 	return &Deleted{deleted}, err
 }
@@ -84,11 +102,11 @@ func (r *Request) delete(q *Deletion, progress func(int)) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := expected.check(r.Context(), c); err != nil { // the top is deleted last, so its guard alone would not save the descendants
+	if err := expected.check(r.Context(), c); err != nil { // only now, because a later conflict would leave the top without descendants
 		return 0, err
 	}
 	counter := r.s.counter(subtree.Place{Client: c, Path: q.Path, Progress: func(int) { progress(0) }})
-	done, err := counter.DeleteCounted(r.Context(), q.Digest, q.Version, func(d subtree.Deletion) { progress(int(d.Deleted)) })
+	done, err := counter.DeleteCounted(r.Context(), q.Digest, func(d subtree.Deletion) { progress(int(d.Deleted)) })
 	if errors.Is(err, subtree.ErrSinceChanged) {
 		err = feature.Failf(http.StatusConflict, "another client has changed %s since it was counted, so the deletion stopped after %s (%w)",
 			q.Path, text.Plural(done.Deleted, "node"), messages.ErrBadVersion)

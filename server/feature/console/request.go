@@ -101,20 +101,20 @@ func codeOf(err error) string {
 // failureOf converts err to an error response. It replaces connection errors, because the address of the console's internal session
 // would mean nothing to the user.
 func failureOf(r *http.Request, err error) *Failure {
-	switch f := (&Failure{Error: err.Error(), Code: codeOf(err)}); {
-	case client.RejectionOf(err) != nil:
-		rejection := client.RejectionOf(err)
+	f := &Failure{Error: err.Error(), Code: codeOf(err)}
+	switch rejection := client.RejectionOf(err); {
+	case rejection != nil:
 		f.Error, f.Stage, f.Reason = describeRejection(err), rejection.Stage, rejection.Reason
-		return f
-	case !errors.Is(err, client.ErrConnectionLoss) && !errors.Is(err, client.ErrNoServer) && !errors.Is(err, clients.ErrNotServing):
-		return f
 	case r.Method == http.MethodPost && errors.Is(err, client.ErrConnectionLoss):
 		f.Error = "This server stopped serving clients during the request. Check whether the change was applied."
-		return f
-	default:
+	case errors.Is(err, client.ErrConnectionLoss), errors.Is(err, client.ErrNoServer), errors.Is(err, clients.ErrNotServing):
 		f.Error = errNotServing.Error()
-		return f
 	}
+	if partial, ok := errors.AsType[*partialError](err); ok {
+		f.Error = fmt.Sprintf("%s. To restore the nodes that were deleted, run troupe undelete for this path with --at %v",
+			strings.TrimSuffix(f.Error, "."), partial.before)
+	}
+	return f
 }
 
 // describeRejection describes an error that a custom stage caused. It omits the usual explanation of the error code, which does not apply.

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,7 @@ type session struct {
 	opening sync.Mutex // held while the session is being opened
 	client  *client.Client
 	idle    *time.Timer
+	before  messages.Zxid // see firstDelete; sessions.mu protects it
 }
 
 // of returns the session for the caller's address and identities. Each purpose has a separate one.
@@ -114,6 +116,19 @@ func (s *sessions) find(key string) (*session, error) {
 	u.idle = time.AfterFunc(sessionIdle, func() { s.end(key, u) })
 	s.all[key] = u
 	return u, nil
+}
+
+// firstDelete returns a zxid from before the first delete of a session, or 0 if it has deleted nothing. The argument before is that zxid
+// for the current request.
+func (s *sessions) firstDelete(caller access.Caller, purpose string, before messages.Zxid) messages.Zxid {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	u := s.all[keyOf(caller, purpose)]
+	if u == nil {
+		return before
+	}
+	u.before = cmp.Or(u.before, before)
+	return u.before
 }
 
 // release closes a session before it is idle.

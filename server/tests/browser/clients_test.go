@@ -75,3 +75,20 @@ func TestEndedSessionsAndDeniedRequests(t *testing.T) {
 	s.see("Anonymous client at 127.0.0.1")
 	s.see("The session was closed")
 }
+
+// TestLabelsOfClosedClientsAndDistance replaces the responses, because the real ones depend on timing.
+func TestLabelsOfClosedClientsAndDistance(t *testing.T) {
+	s := open(t, servertest.Options{})
+	s.visit("/console/clients?group=address")
+	eval[bool](s.tab, `window.realFetch = fetch, window.fetch = async (url, options) => {
+		const response = await realFetch(url, options);
+		const change = {
+			"/console/api/clients": {groups: [{name: "10.0.0.1", clients: 0, closed: 7, requests: 1, bytes_in: 1, bytes_out: 1}]},
+			"/console/api/actors": {bottleneck: {cause: "distance", reason: "far"}},
+		}[url.pathname];
+		return change ? Response.json({...await response.json(), ...change}) : response;
+	}, true`)
+	s.see("0 + 7 closed")
+	s.click("Pipeline")
+	s.see("Bottleneck: round trip to the followers")
+}

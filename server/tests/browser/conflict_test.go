@@ -180,3 +180,27 @@ func TestPaneFollowsTheACLAndTheChildren(t *testing.T) {
 	s.must(err)
 	s.see("you may not read /n")
 }
+
+func TestACLAsksAgain(t *testing.T) {
+	s, c := writer(t)
+	s.create(c, "/n", "", "/n/child", "")
+	tight := messages.WorldACL(messages.PermRead | messages.PermAdmin)
+	tighten := func(path string) {
+		_, err := c.SetACL(t.Context(), path, tight, client.AnyVersion)
+		s.must(err)
+	}
+	s.visit("/console/nodes?path=/n")
+	s.click("Edit ACL")
+	tighten("/n")
+	s.click("Save")
+	s.see("review it and try again")
+	s.click("Apply the same ACL to all descendants")
+	s.click("Preview")
+	s.focus("Change 1 node")
+	tighten("/n/child")
+	s.click("Change 1 node")
+	s.see("since the preview")
+	s.click("Preview")
+	s.click("Change 2 nodes")
+	s.await(`!document.querySelector("dialog")`)
+}

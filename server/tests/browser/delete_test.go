@@ -92,3 +92,52 @@ func TestRestoreLeavesAnEarlierDeletion(t *testing.T) {
 		t.Errorf("the node that was deleted first: %v", err)
 	}
 }
+
+func TestDeleteAHeartbeat(t *testing.T) {
+	s, c := writer(t)
+	s.create(c, "/beat", "0")
+	s.visit("/console/nodes?path=/beat")
+	s.click("Delete this node")
+	s.set(c, "/beat", "1")
+	s.click("Delete 1 node")
+	s.see("The nodes have been counted again")
+	s.set(c, "/beat", "2")
+	s.click("Delete 1 node")
+	s.await(`!document.querySelector("dialog")`)
+}
+
+// TestRestoreNeedsTheShownDeletion deletes the node again while the list, and then the node's page, shows its previous deletion.
+func TestRestoreNeedsTheShownDeletion(t *testing.T) {
+	s, c := writer(t)
+	again := func() {
+		s.create(c, "/n", "")
+		s.must(c.Delete(t.Context(), "/n", client.AnyVersion))
+	}
+	const refused = "the latest deletion of /n on this server is at"
+	again()
+	s.visit("/console/nodes?path=/&show=history")
+	s.click("Find deleted children")
+	s.focus("Restore")
+	again()
+	s.click("n")
+	s.see(refused)
+	s.visit("/console/nodes?path=/n&show=deleted")
+	s.click("Restore")
+	s.focus("Restore 1 node")
+	again()
+	s.click("Restore 1 node")
+	s.see(refused)
+}
+
+// TestRestoreShowsDoubtfulDeletes sends a delete and a deleteall. There is a note whether or not the pause separates them.
+func TestRestoreShowsDoubtfulDeletes(t *testing.T) {
+	s, c := writer(t)
+	s.create(c, "/app", "", "/app/old", "")
+	s.must(c.Delete(t.Context(), "/app/old", client.AnyVersion))
+	_, err := c.DeleteTree(t.Context(), "/app", client.DeleteTreeOptions{})
+	s.must(err)
+	s.visit("/console/nodes?path=/app&show=deleted")
+	s.see("The deletes up to that of /app/old")
+	s.click("Restore")
+	s.seeIn("dialog", "The deletes up to that of /app/old")
+}

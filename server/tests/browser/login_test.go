@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -34,17 +35,33 @@ func closedConsole() map[string]string {
 		"admin.viewers=sasl:amy,sasl:bob")
 }
 
+// changeUser runs troupe user with a password.
+func (s *site) changeUser(password string, args ...string) {
+	s.t.Helper()
+	cmd := exec.CommandContext(s.t.Context(), servertest.Binary(s.t), slices.Concat([]string{"user"}, args, []string{"--password-stdin"})...)
+	cmd.Env = append(os.Environ(), s.Env()...)
+	cmd.Stdin = strings.NewReader(password)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		s.t.Fatalf("%v: %s", err, out)
+	}
+}
+
+func TestLoginEndsWithItsPassword(t *testing.T) {
+	s := open(t, servertest.Options{Profile: servertest.Production})
+	s.base = "https://" + s.Members[0].AdminAddress()
+	s.changeUser("secret", "add", "vera", "--role", "viewer")
+	s.visit("/")
+	s.logIn("vera")
+	s.changeUser("other", "passwd", "vera")
+	s.see("Log in again")
+}
+
 // TestRolesOverHTTPS uses the files of troupe init. A viewer reads nodes, and only an operator closes a session.
 func TestRolesOverHTTPS(t *testing.T) {
 	s := open(t, servertest.Options{Profile: servertest.Production, Keys: servertest.Keys("console.write=true", "console.name=test")})
 	s.base = "https://" + s.Members[0].AdminAddress()
 	for user, role := range map[string]string{"vera": "viewer", "olga": "operator"} {
-		add := exec.CommandContext(t.Context(), servertest.Binary(t), "user", "add", user, "--role", role, "--password-stdin")
-		add.Env = append(os.Environ(), s.Env()...)
-		add.Stdin = strings.NewReader("secret")
-		if out, err := add.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
+		s.changeUser("secret", "add", user, "--role", role)
 	}
 	c := s.connect()
 	s.create(c, "/app", "rate 400")
@@ -99,6 +116,7 @@ func TestDraftsEndAtLogout(t *testing.T) {
 	s.logIn("amy")
 	s.mayWrite()
 	s.edit("/n", "private text")
+	eval[bool](s.tab, `sessionStorage.setItem("troupe-draft:/old", '{"text":"private text from before an upgrade"}'), true`)
 	s.click("sasl:amy · log out")
 	s.see("Login required")
 	s.await(`!JSON.stringify(sessionStorage).includes("private text")`)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -64,7 +65,7 @@ func (p consolePage) wants(path, body string, status int, texts ...string) {
 	p.t.Helper()
 	got, document := p.ask(path, body)
 	text, _ := json.Marshal(document)
-	if got != status {
+	if got != status && document["failure"] == nil { // after a line of progress, a failure has the status 200
 		p.t.Errorf("%s %s: %d %s, want %d", path, body, got, text, status)
 	}
 	for _, one := range texts {
@@ -302,8 +303,92 @@ func TestDeleteSparesANodeThatAppears(t *testing.T) {
 			}
 		})
 	}}}
-	done, err := counter.DeleteCounted(t.Context(), "", -1, nil)
+	done, err := counter.DeleteCounted(t.Context(), "", nil)
 	if _, missing := c.Exists(t.Context(), "/a/b"); !errors.Is(err, subtree.ErrSinceChanged) || done.Deleted != 1 || missing != nil {
 		t.Errorf("deleted %d nodes with the error %v; the new node: %v", done.Deleted, err, missing)
+	}
+}
+
+// TestDeleteIgnoresValues changes the top's value between the final count and the deletes.
+func TestDeleteIgnoresValues(t *testing.T) {
+	t.Parallel()
+	_, c := openConsole(t, nil)
+	for _, guards := range []bool{true, false} {
+		createWithACL(t, c, "/a", "")
+		createWithACL(t, c, "/a/b", "")
+		counter := subtree.Counter{Guards: guards, Place: subtree.Place{Client: c, Path: "/a", Progress: func(int) {
+			if _, err := c.Set(t.Context(), "/a", nil, -1); err != nil {
+				t.Error(err)
+			}
+		}}}
+		if done, err := counter.DeleteCounted(t.Context(), "", nil); err != nil || done.Deleted != 2 {
+			t.Fatalf("guards %t: deleted %d nodes: %v", guards, done.Deleted, err)
+		}
+	}
+}
+
+// TestRetriedDeleteIsOneDeletion has an attempt that deletes nothing between two that do.
+func TestRetriedDeleteIsOneDeletion(t *testing.T) {
+	t.Parallel()
+	m := servertest.Start(t, servertest.Options{Keys: servertest.Keys("console.write=true")}).Members[0]
+	p, c := consolePage{t: t, base: "http://" + m.AdminAddress()}, m.Connect()
+	createWithACL(t, c, "/a", "")
+	createWithACL(t, c, "/a/first", "")
+	createWithACL(t, c, "/a/kept", "", messages.WorldACL(messages.PermAll&^messages.PermDelete)...)
+	createWithACL(t, c, "/a/kept/x", "")
+	advice := "--at " + c.LastZxid().String()
+	attempt := func(digest, want string) {
+		if _, line := p.ask("node/delete", `{"path":"/a","below":true,"digest":"`+digest+`"}`); !strings.Contains(fmt.Sprint(line), want) {
+			t.Errorf("%v has no %q", line, want)
+		}
+	}
+	attempt("", advice)
+	attempt("stale", advice)
+	if _, err := c.SetACL(t.Context(), "/a/kept", messages.WorldACL(messages.PermAll), -1); err != nil {
+		t.Fatal(err)
+	}
+	attempt("", "nodes:3")
+	if r := m.HTTP(http.MethodPost, "/undelete?path=/a", ""); !strings.Contains(r.Body, `"put":4`) {
+		t.Errorf("undelete: %s", r.Body)
+	}
+}
+
+func TestACLNeedsThePreviewedNodes(t *testing.T) {
+	t.Parallel()
+	p, c := openConsole(t, map[string]string{"console.write": "true"})
+	createWithACL(t, c, "/a", "")
+	createWithACL(t, c, "/a/closed", "", creatorOnly)
+	const request = `{"path":"/a","aversion":0,"below":true,"acl":[{"scheme":"world","id":"anyone","perms":"ra"}]`
+	for _, change := range [][]client.Op{
+		{client.CreateOp("/a/new", nil, client.CreateOptions{})},
+		{client.DeleteOp("/a/closed", -1), client.CreateOp("/a/closed", nil, client.CreateOptions{ACL: []messages.ACL{creatorOnly}})},
+	} {
+		_, line := p.ask("node/acl/preview", request+"}")
+		if _, err := c.Multi(t.Context(), change...); err != nil {
+			t.Fatal(err)
+		}
+		p.wants("node/acl", fmt.Sprintf(`%s,"digest":%q}`, request, line["result"].(map[string]any)["digest"]), 409, "no ACL was set")
+	}
+}
+
+// TestACLSparesANodeThatChanges tightens an ACL between the final comparison and the writes.
+func TestACLSparesANodeThatChanges(t *testing.T) {
+	t.Parallel()
+	_, c := openConsole(t, nil)
+	createWithACL(t, c, "/a", "")
+	createWithACL(t, c, "/a/b", "")
+	open := messages.WorldACL(messages.PermAll)
+	for _, guards := range []bool{true, false} {
+		unused := func(string) messages.Stat { return messages.Stat{} }
+		r, err := subtree.Counter{Guards: guards, Stat: unused, Place: subtree.Place{Client: c, Path: "/a"}}.CompareACL(t.Context(), open)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.SetACL(t.Context(), "/a/b", []messages.ACL{creatorOnly}, -1); err != nil {
+			t.Fatal(err)
+		}
+		if n, err := r.SetACL(t.Context(), c, open, subtree.ACLOptions{Version: -1}); n != 1 || err != nil {
+			t.Errorf("guards %t: changed %d nodes: %v", guards, n, err)
+		}
 	}
 }

@@ -29,25 +29,41 @@ type Rights struct {
 	Same   int64  `json:"same"` // nodes that already have the ACL
 	Denied int64  `json:"denied"`
 
-	paths []string
+	nodes   []original
+	counter Counter
 }
 
 // CompareACL lists all nodes of a subtree before SetACL changes any, because the new ACL may forbid listing their children. The
 // optional callback each is called for every node that has a different ACL.
 func CompareACL(ctx context.Context, p Place, acl []messages.ACL, each func(path string, has []messages.ACL) error) (*Rights, error) {
-	r := &Rights{Path: p.Path}
-	denied := p.Denied
-	p.Denied = func(path string) {
+	return Counter{Place: p}.compareACL(ctx, acl, each)
+}
+
+// CompareACL is like the function of that name, but SetACL then leaves out each node that was recreated or got another ACL in the meantime.
+func (c Counter) CompareACL(ctx context.Context, acl []messages.ACL) (*Rights, error) {
+	return c.compareACL(ctx, acl, nil)
+}
+
+func (c Counter) compareACL(ctx context.Context, acl []messages.ACL, each func(path string, has []messages.ACL) error) (*Rights, error) {
+	r := &Rights{Path: c.Path, counter: c}
+	add := func(path string, stat messages.Stat) {
+		r.nodes = append(r.nodes, original{path: path, guard: jute.Guard{Czxid: stat.Czxid, Version: -1, Aversion: stat.Aversion, Creates: -1}})
+	}
+	denied := func(path string) {
 		r.Denied++
-		r.paths = append(r.paths, path) // a user may be allowed to set the ACL of a node without being allowed to read it
-		if denied != nil {
-			denied(path)
+		var stat messages.Stat
+		if c.Stat != nil {
+			stat = c.Stat(path)
+		}
+		add(path, stat) // a user may be allowed to set the ACL of a node without being allowed to read it
+		if c.Denied != nil {
+			c.Denied(path)
 		}
 	}
-	o := client.WalkOptions{ACL: true, Denied: p.Denied, Progress: p.Progress}
-	err := p.Client.Walk(ctx, p.Path, o, func(n *client.Walked) error {
+	o := client.WalkOptions{ACL: true, Denied: denied, Progress: c.Progress}
+	err := c.Client.Walk(ctx, c.Path, o, func(n *client.Walked) error {
 		r.Nodes++
-		r.paths = append(r.paths, n.Path)
+		add(n.Path, n.Stat)
 		if aclDigest(n.ACL) == aclDigest(acl) {
 			r.Same++
 			return nil
@@ -60,15 +76,38 @@ func CompareACL(ctx context.Context, p Place, acl []messages.ACL, each func(path
 	return r, err
 }
 
+// Digest identifies the listed nodes and their ACLs. It changes if a node is created, deleted or recreated, or if its ACL is set.
+func (r *Rights) Digest() string {
+	var set nodeSet
+	for _, n := range r.nodes {
+		set.add(n.path, n.guard.Czxid, n.guard.Aversion)
+	}
+	return set.digest()
+}
+
+// request returns the setACL request for a listed node.
+func (r *Rights) request(n original, q *jute.SetACLRequest) client.Record {
+	if r.counter.Guards {
+		q.Version = jute.GuardedVersion
+		return Guarded(q, n.guard)
+	}
+	if r.counter.Stat != nil { // ZooKeeper can compare only the version
+		q.Version = n.guard.Aversion
+	}
+	return q
+}
+
 // SetACL sets the same ACL on all nodes that CompareACL listed, and returns how many it changed. A node that cannot be changed does not
 // stop the others.
 func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.ACL, o ACLOptions) (changed int64, err error) {
 	w := Writer{c: c}
-	for i, path := range r.paths {
+	for i, n := range r.nodes {
+		path := n.path
 		if o.SkipTop && path == r.Path {
 			continue
 		}
-		s := &write{path: path, op: messages.OpSetACL, record: &jute.SetACLRequest{Path: c.ServerPath(path), ACL: acl, Version: o.Version}}
+		record := r.request(n, &jute.SetACLRequest{Path: c.ServerPath(path), ACL: acl, Version: o.Version})
+		s := &write{path: path, op: messages.OpSetACL, record: record}
 		var stat messages.Stat // filled in by s.settled if the reply was lost
 		s.settled = func(ctx context.Context) bool {
 			got, now, err := c.ACL(ctx, path)
@@ -93,7 +132,7 @@ func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.AC
 				}
 			}
 			if o.Progress != nil {
-				o.Progress(i+1, len(r.paths))
+				o.Progress(i+1, len(r.nodes))
 			}
 			return nil
 		}

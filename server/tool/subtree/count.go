@@ -20,7 +20,21 @@ type Counted struct {
 	Digest string `json:"digest"`
 }
 
-// Counter counts and deletes a subtree inside a server, where the nodes that the user may not read can be identified too.
+// nodeSet computes the digest of the nodes that a user confirms.
+type nodeSet struct {
+	sum uint64 // a sum of hashes, because the order of a walk varies
+	buf []byte
+}
+
+func (s *nodeSet) add(path string, czxid messages.Zxid, version int32) {
+	s.buf = jute.AppendInt(jute.AppendLong(append(s.buf[:0], path...), int64(czxid)), version)
+	hash := sha256.Sum256(s.buf)
+	s.sum += binary.BigEndian.Uint64(hash[:])
+}
+
+func (s *nodeSet) digest() string { return strconv.FormatUint(s.sum, 16) }
+
+// Counter counts and changes a subtree inside a server, where the nodes that the user may not read can be identified too.
 type Counter struct {
 	Place
 	Stat   func(path string) messages.Stat // looks up a node regardless of its ACL
@@ -34,12 +48,9 @@ func (c Counter) Count(ctx context.Context) (*Counted, error) {
 
 func (c Counter) count(ctx context.Context, each func(path string, stat *messages.Stat, denied bool)) (*Counted, error) {
 	out := &Counted{Measured: Measured{Path: c.Path}}
-	var sum uint64 // a sum of hashes, because the order of a walk varies
-	var identity []byte
+	var set nodeSet
 	add := func(path string, stat *messages.Stat, denied bool) {
-		identity = jute.AppendLong(append(identity[:0], path...), int64(stat.Czxid))
-		hash := sha256.Sum256(identity)
-		sum += binary.BigEndian.Uint64(hash[:])
+		set.add(path, stat.Czxid, 0)
 		out.Nodes++
 		each(path, stat, denied)
 	}
@@ -51,23 +62,20 @@ func (c Counter) count(ctx context.Context, each func(path string, stat *message
 		out.Bytes += int64(n.Stat.DataLength)
 		add(n.Path, &n.Stat, false)
 	})
-	out.Digest = strconv.FormatUint(sum, 16)
+	out.Digest = set.digest()
 	return out, err
 }
 
 // DeleteCounted deletes the subtree if it still has a digest from Count, or if that digest is empty. Otherwise it deletes nothing and
 // returns ErrSinceChanged. It also returns that error if a node is created or recreated during the deletion, and keeps that node and its
-// ancestors. The top must also have topVersion, unless that is -1.
-func (c Counter) DeleteCounted(ctx context.Context, digest string, topVersion int32, progress func(Deletion)) (Deletion, error) {
+// ancestors. Values may change at any time.
+func (c Counter) DeleteCounted(ctx context.Context, digest string, progress func(Deletion)) (Deletion, error) {
 	var nodes []original
 	var obstacle error
 	now, err := c.count(ctx, func(path string, stat *messages.Stat, denied bool) {
 		g := jute.Guard{Czxid: stat.Czxid, Version: -1, Aversion: -1, Creates: -1}
 		if !c.Guards { // see deletePinned
-			g = jute.Guard{Czxid: stat.Czxid, Version: stat.Version, Aversion: stat.Aversion, Creates: creates(stat)}
-		}
-		if path == c.Path && topVersion != -1 {
-			g.Version = topVersion
+			g.Aversion, g.Creates = stat.Aversion, creates(stat)
 		}
 		if denied && stat.NumChildren > 0 {
 			obstacle = &client.Error{Op: messages.OpGetChildren, Path: path, Err: messages.ErrNoAuth}

@@ -75,6 +75,9 @@ func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Gua
 	sent := false
 	err = repeat(ctx, c, func() error {
 		s, err := c.Exists(ctx, path)
+		if g.Version == -1 {
+			s.Version = -1
+		}
 		switch {
 		case sent && errors.Is(err, messages.ErrNoNode): // the reply was lost
 			return nil

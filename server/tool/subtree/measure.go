@@ -31,9 +31,12 @@ func Measure(ctx context.Context, p Place) (*Measured, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Measured{Path: p.Path, Nodes: u.Total.Nodes, Bytes: u.Total.Bytes}
+	m := &Measured{Path: p.Path, Nodes: NodesOf(u), Bytes: u.Total.Bytes}
 	return m, m.walk(ctx, p.Client, client.WalkOptions{Find: client.Find{Ephemeral: true}, Progress: p.Progress}, func(*client.Walked) {})
 }
+
+// NodesOf returns the number of nodes in a report, including those that the user may delete without being allowed to read them.
+func NodesOf(u *client.UsageReport) int64 { return u.Total.Nodes + int64(u.Denied) }
 
 // walk calls each for the nodes that o selects, and counts the ephemeral ones.
 func (m *Measured) walk(ctx context.Context, c *client.Client, o client.WalkOptions, each func(*client.Walked)) error {

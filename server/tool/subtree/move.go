@@ -67,7 +67,7 @@ type Deletion struct {
 // ErrConsumed reports a node that was deleted at the source after it was copied, so that it now exists only in the copy.
 var ErrConsumed = errors.New("another client deleted it after it was copied, and the copy still has it")
 
-// original is a node that is about to be deleted.
+// original is a node that is about to be deleted or changed.
 type original struct {
 	path  string
 	guard jute.Guard

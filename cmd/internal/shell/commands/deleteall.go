@@ -50,7 +50,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
-	nodes := deletable(ctx, c, path, u.Total.Nodes)
+	nodes := deletable(ctx, c, path, subtree.NodesOf(u))
 	change := Change{
 		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", text.Plural(nodes, "node"), a.rest[0]),
 		Nodes: int(nodes), Deletes: true, Forced: a.has("f"),
@@ -87,7 +87,7 @@ func deletable(ctx context.Context, c *client.Client, path string, nodes int64) 
 	}
 	if c.ServerPath(messages.SystemPath) == messages.SystemPath {
 		if u, err := c.Usage(ctx, messages.SystemPath, client.UsageOptions{Most: 1}); err == nil { // otherwise the count is only too high
-			nodes -= u.Total.Nodes
+			nodes -= subtree.NodesOf(u)
 		}
 	}
 	return max(nodes-1, 0)

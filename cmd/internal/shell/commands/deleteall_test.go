@@ -63,6 +63,27 @@ func TestDeleteAllInBatches(t *testing.T) {
 	}
 }
 
+func TestDeleteCountsUnreadableNodes(t *testing.T) {
+	c, err := client.Connect(t.Context(), client.Options{Servers: []string{cmdtest.StartServer(t)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	env := &Env{Client: c, Out: io.Discard}
+	for _, line := range []string{"create /t", "create /t/closed x world:anyone:wa"} {
+		if err := run(t.Context(), env, line); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, line := range []string{"deleteall /", "delete -r /"} {
+		var asked string
+		env.Confirm = func(question string) bool { asked = question; return false }
+		if err := run(t.Context(), env, line); !strings.Contains(asked, "Delete 2 nodes") {
+			t.Errorf("%s asks %q: %v", line, asked, err)
+		}
+	}
+}
+
 func TestScriptDeletesAtTheRootOnlyWithForce(t *testing.T) {
 	h := newCLIHarness(t)
 	h.expect("create /a", "")

@@ -2,9 +2,9 @@
 
 import { count, noun, visible, visiblePath } from "../lib/format.js";
 import { Ask, Problem } from "../lib/widgets.js";
-import { html, useEffect, useRef, useState } from "../vendor/preact.js";
+import { html, useEffect, useMemo, useRef, useState } from "../vendor/preact.js";
 import { inWords, permissions } from "./aclwords.js";
-import { work } from "./nodework.js";
+import { isConflict, work } from "./nodework.js";
 
 /** @typedef {import("./noderead.js").Grant & {password?: string}} Entry */
 
@@ -23,13 +23,18 @@ const schemes = {
   sasl: "SASL user",
 };
 
-/** @param {{node: import("./noderead.js").Read, onClose: () => void, onDone: () => void}} props */
-export function EditRights({ node, onClose, onDone }) {
+/**
+ * onConflict reads the node again after another client has changed it.
+ * @param {{node: import("./noderead.js").Read, onClose: () => void, onDone: () => void, onConflict: () => Promise<void>}} props
+ */
+export function EditRights({ node, onClose, onDone, onConflict }) {
   const [entries, setEntries] = useState(/** @type {Entry[]} */ (node.acl));
-  const [{ czxid, aversion }] = useState(node.stat); // of the ACL that the entries started from
+  const [conflicts, setConflicts] = useState(0);
+  const reviewed = useMemo(() => node, [conflicts]); // has the ACL that the user replaces
+  const { czxid, aversion } = reviewed.stat;
   const [below, setBelow] = useState(false);
   const [foreseen, setForeseen] = useState(
-    /** @type {{locks_out: boolean, nodes: number, same: number, denied: number} | undefined} */ (undefined),
+    /** @type {{locks_out: boolean, nodes: number, same: number, denied: number, digest?: string} | undefined} */ (undefined),
   );
   const [sure, setSure] = useState(false);
   const [seen, setSeen] = useState(0);
@@ -43,7 +48,7 @@ export function EditRights({ node, onClose, onDone }) {
     setEntries(entries.map((one, at) => (at === i ? { ...one, ...change } : one)));
     setForeseen(undefined);
   };
-  const body = { path: node.path, czxid, aversion, acl: entries, below };
+  const body = { path: node.path, czxid, aversion, acl: entries, below, digest: foreseen?.digest };
   const yes = async () => {
     const { signal } = stop.current;
     setBusy(true);
@@ -62,6 +67,11 @@ export function EditRights({ node, onClose, onDone }) {
       else onClose();
     } catch (failure) {
       if (!signal.aborted) setError(/** @type {Error} */ (failure));
+      if (isConflict(failure)) {
+        await onConflict();
+        setForeseen(undefined);
+        setConflicts(conflicts + 1);
+      }
     } finally {
       setBusy(false);
     }
@@ -98,6 +108,7 @@ export function EditRights({ node, onClose, onDone }) {
         <label class="check"><input type="checkbox" checked=${sure} onChange=${(/** @type {any} */ event) => setSure(event.target.checked)} /> Change it anyway</label></div></div>`
     }
     <${Problem} error=${error} />
+    ${conflicts > 0 && html`<p>The current ACL of this node, which yours replaces:</p><${Rights} acl=${reviewed.acl} />`}
   <//>`;
 }
 

@@ -8,7 +8,7 @@ import { prefix as consolePrefix } from "../lib/route.js";
  *   text: string}} Draft
  */
 
-const prefix = `troupe-edit${consolePrefix}:`;
+const prefix = `troupe-draft${consolePrefix}:`;
 const ownerKey = `troupe-editor${consolePrefix}`;
 
 /**

@@ -151,7 +151,7 @@ export function Node({ path, me, canWrite, onChange }) {
     ${past && html`<${History} key=${path} node=${node} canWrite=${canWrite} onWrite=${(/** @type {Uint8Array} */ bytes) => write(bytes, node.stat)} onChange=${changed} />`}
     ${dialog === "create" && html`<${Create} parent=${node} onClose=${close} onChange=${changed} />`}
     ${dialog === "delete" && html`<${Delete} node=${node} onClose=${close} onChange=${onChange} onConflict=${load} />`}
-    ${dialog === "rights" && html`<${EditRights} node=${node} onClose=${close} onDone=${changed} />`}
+    ${dialog === "rights" && html`<${EditRights} node=${node} onClose=${close} onDone=${changed} onConflict=${load} />`}
   </section>`;
 }
 

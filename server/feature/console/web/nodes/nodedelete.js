@@ -1,12 +1,12 @@
 // Deletes a node, after showing what will be deleted with it.
 
-import { Failure, get } from "../lib/api.js";
+import { get } from "../lib/api.js";
 import { bytes, count, noun, visiblePath } from "../lib/format.js";
 import { go } from "../lib/route.js";
 import { Ask, Problem } from "../lib/widgets.js";
 import { html, useEffect, useRef, useState } from "../vendor/preact.js";
 import { toNodes } from "./names.js";
-import { work } from "./nodework.js";
+import { isConflict, work } from "./nodework.js";
 import { nameOf, parentOf } from "./tree-place.js";
 
 /**
@@ -23,6 +23,7 @@ const many = 100; // to delete more nodes than this, the user must type the node
 export function Delete({ node, onClose, onChange, onConflict }) {
   const { path } = node;
   const [conflicts, setConflicts] = useState(0);
+  const [refused, setRefused] = useState(node.stat); // of the last attempt that had a conflict
   const [what, setWhat] = useState(/** @type {Measured | undefined} */ (undefined));
   const [watchers, setWatchers] = useState(0);
   const [seen, setSeen] = useState(0);
@@ -44,19 +45,21 @@ export function Delete({ node, onClose, onChange, onConflict }) {
       .catch(() => {}); // the watcher count is optional, so errors are ignored
   }, [conflicts]);
   const name = nameOf(path);
+  const { czxid, version } = node.stat;
+  const changing = czxid === refused.czxid && version !== refused.version; // a heartbeat never keeps its version until the user confirms
   const yes = async () => {
     setBusy(true);
     setSeen(0);
     setError(undefined);
-    const { czxid, version } = node.stat;
-    const body = { path, czxid, version, below: what && what.nodes > 1, digest: what?.digest };
+    const body = { path, czxid, version: changing ? undefined : version, below: what && what.nodes > 1, digest: what?.digest };
     try {
       await work("/console/api/node/delete", { body, signal: stop.current.signal }, setSeen);
       go(toNodes({ path: parentOf(path) }));
       onClose();
     } catch (failure) {
       setError(/** @type {Error} */ (failure));
-      if (failure instanceof Failure && !failure.stage && ["BadVersion", "NotEmpty"].includes(failure.code)) {
+      if (isConflict(failure)) {
+        setRefused(node.stat);
         await onConflict();
         setWhat(undefined);
         setSeen(0);
@@ -100,6 +103,7 @@ export function Delete({ node, onClose, onChange, onConflict }) {
     }
     ${busy && html`<p role="status">${count(seen)} deleted. Cancel stops the deletion but does not restore deleted nodes.</p>`}
     <${Problem} error=${error} />
+    ${changing && html`<p class="notice warn">The value has changed. If you confirm again, the node is deleted even if its value keeps changing.</p>`}
     ${conflicts > 0 && what && html`<p class="dim">The nodes have been counted again. If they keep changing, stop their clients or use <code>troupe cli deleteall</code>.</p>`}
   <//>`;
 }

@@ -23,3 +23,6 @@ export async function work(path, options, seen) {
   if (!last?.done) throw new Failure(0, "The connection to the server was lost before the operation finished.");
   return last.result;
 }
+
+/** Reports whether an operation failed because another client has changed its nodes. @param {unknown} error */
+export const isConflict = (error) => error instanceof Failure && !error.stage && ["BadVersion", "NotEmpty"].includes(error.code);

@@ -14,7 +14,7 @@ import { html, useRef } from "../vendor/preact.js";
 /**
  * @typedef {import("../clients/client.js").Client} Client
  * @typedef {ReturnType<typeof useLimits>["action"]} Action
- * @typedef {{name: string, clients: number, requests: number, bytes_in: number, bytes_out: number, latency_us: number, waiting: number,
+ * @typedef {{name: string, clients: number, closed?: number, requests: number, bytes_in: number, bytes_out: number, latency_us: number, waiting: number,
  *   watches: number, ephemerals: number}} Group
  * @typedef {{clients: Client[], groups: Group[], matching: number, connections: number, sessions: number, gone: number,
  *   missing: import("../clients/client.js").Missing[]}} List
@@ -130,7 +130,7 @@ function Groups({ list, group, by, query, action }) {
     <tbody>${list.groups.map(
       (one) => html`<tr key=${one.name}>
         <td class="what"><a class="mono" href=${to("clients", { ...query, group: "", by: "", [group]: one.name })}>${one.name === "none" && group === "user" ? "no user" : identities(one.name)}</a></td>
-        <td class="n" data-name="Clients">${count(one.clients)}</td>
+        <td class="n" data-name="Clients">${count(one.clients)}${one.closed && html` <span class="dim">+ ${count(one.closed)} closed</span>`}</td>
         ${columns.map(([, title, , show]) => html`<td class="n" data-name=${title}>${show(one)}</td>`)}
         ${action && html`<td class="n">${one.name && one.name !== "none" && action({ [group]: one.name })}</td>`}
       </tr>`,

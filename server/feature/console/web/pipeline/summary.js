@@ -41,6 +41,7 @@ const causes = /** @type {Record<string, string>} */ ({
   stuck: "stuck actor",
   disk: "slow disk",
   followers: "slow followers",
+  distance: "round trip to the followers",
   leader: "waiting for the leader",
   limit: "client limit",
   cpu: "CPU",
