@@ -87,7 +87,9 @@ func (r *run) add(t *txn, path string) *run {
 	if t.Zxid != r.last {
 		r.request = requestOf(t, r.request)
 	}
-	r.last, r.timeMs, r.path = t.Zxid, t.Seen, strings.Clone(path)
+	r.last = t.Zxid
+	r.timeMs = t.Seen
+	r.path = strings.Clone(path)
 	return r
 }
 

@@ -283,7 +283,8 @@ func TestCommandsOfOneSession(t *testing.T) {
 		for _, n := range nodesOf(found)[1:] {
 			restored += messages.BaseName(n.Path)
 		}
-		if notes := strings.Join(found.Notes, " "); restored != c.restored || !strings.Contains(notes, c.note) || (notes == "") != (c.note == "") {
+		notes := strings.Join(found.Notes, " ")
+		if restored != c.restored || !strings.Contains(notes, c.note) || (notes == "") != (c.note == "") {
 			t.Errorf("%s: restored %q, want %q; notes: %s", c.name, restored, c.restored, notes)
 		}
 	}

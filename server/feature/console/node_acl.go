@@ -76,7 +76,10 @@ func (s *Service) previewACL(r *Request, progress func(int)) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.Nodes, f.Same, f.Denied, f.Digest = all.Nodes+all.Denied, all.Same, all.Denied, all.Digest()
+	f.Nodes = all.Nodes+all.Denied
+	f.Same = all.Same
+	f.Denied = all.Denied
+	f.Digest = all.Digest()
 	return f, nil
 }
 

@@ -78,7 +78,9 @@ func (s *Service) undelete(c *feature.Call, q UndeleteRequest, send func(...Unde
 	if err != nil {
 		return err
 	}
-	out.AtZxid, out.DeletedMs, out.Notes = found.At.String(), found.TimeMs, found.Notes
+	out.AtZxid = found.At.String()
+	out.DeletedMs = found.TimeMs
+	out.Notes = found.Notes
 	if found.Session != 0 {
 		out.Session = found.Session.String()
 	}

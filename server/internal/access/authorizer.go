@@ -71,7 +71,8 @@ func (z *Authorizer) Authorize(r *http.Request, rule Rule) (*http.Request, *Reje
 	if rule.Need != Nobody { // probes must stay cheap, and must not reveal whether a password is correct
 		f = z.decide(r, &c, rule)
 	}
-	sender, wrong := c, f != nil && !c.repeated
+	sender := c
+	wrong := f != nil && !c.repeated
 	if f != nil && f.Status != http.StatusForbidden && hasProxyCredentials(r) { // they were meant for the proxy, not for this server
 		r = r.Clone(r.Context())
 		r.Header.Del("Authorization")

@@ -97,13 +97,16 @@ type credentials struct {
 // credentialsOf parses the Authorization header, and reports whether it is well-formed.
 func credentialsOf(r *http.Request) (cr credentials, ok bool) {
 	scheme, text, _ := strings.Cut(strings.TrimSpace(r.Header.Get("Authorization")), " ")
-	cr.scheme, cr.text = strings.ToLower(scheme), strings.TrimSpace(text)
+	cr.scheme = strings.ToLower(scheme)
+	cr.text = strings.TrimSpace(text)
 	if cr.scheme == "basic" {
 		decoded, err := base64.StdEncoding.DecodeString(cr.text)
 		if err != nil {
 			return cr, false
 		}
-		cr.basic, cr.scheme, cr.text = true, messages.SchemeDigest, string(decoded)
+		cr.basic = true
+		cr.scheme = messages.SchemeDigest
+		cr.text = string(decoded)
 	}
 	cr.user, cr.password, ok = strings.Cut(cr.text, ":")
 	return cr, ok || cr.scheme != messages.SchemeDigest // possibly a bare password, which the audit log would record as a user name
@@ -124,7 +127,8 @@ func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 		return
 	}
 	cr, ok := credentialsOf(r)
-	if c.basic = cr.basic; !ok {
+	c.basic = cr.basic
+	if !ok {
 		c.refused = true
 		return
 	}

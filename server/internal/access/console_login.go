@@ -153,7 +153,8 @@ func (z *Authorizer) LogIn(w http.ResponseWriter, r *http.Request) {
 	}
 	if cr, _ := credentialsOf(r); c.verified { // otherwise MD5 may be forbidden
 		if secret := digestmd5.Clients.Secrets(cr.user, cr.password)[0]; z.accepts(cr.user, secret) {
-			l.user, l.secret = cr.user, &secret
+			l.user = cr.user
+			l.secret = &secret
 		}
 	}
 	l.ctx, l.cancel = context.WithCancel(c.lifetime)

@@ -204,7 +204,8 @@ func TestRootACLGrantsNoWord(t *testing.T) {
 // fromPage authorizes a request of a page for the role admin.
 func (s *setup) fromPage(t *testing.T, pattern, body string, headers ...string) (*http.Request, *Rejection) {
 	r := requestFrom(t.Context(), "10.0.0.1")
-	r.Pattern, r.Body = pattern, io.NopCloser(strings.NewReader(body))
+	r.Pattern = pattern
+	r.Body = io.NopCloser(strings.NewReader(body))
 	r.Header.Set(ownLoginHeader, "page")
 	for pair := range slices.Chunk(headers, 2) {
 		r.Header.Set(pair[0], pair[1])

@@ -331,7 +331,8 @@ func TestDeleteIgnoresValues(t *testing.T) {
 func TestRetriedDeleteIsOneDeletion(t *testing.T) {
 	t.Parallel()
 	m := servertest.Start(t, servertest.Options{Keys: servertest.Keys("console.write=true")}).Members[0]
-	p, c := consolePage{t: t, base: "http://" + m.AdminAddress()}, m.Connect()
+	p := consolePage{t: t, base: "http://" + m.AdminAddress()}
+	c := m.Connect()
 	createWithACL(t, c, "/a", "")
 	createWithACL(t, c, "/a/first", "")
 	createWithACL(t, c, "/a/kept", "", messages.WorldACL(messages.PermAll&^messages.PermDelete)...)

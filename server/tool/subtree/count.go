@@ -75,7 +75,8 @@ func (c Counter) DeleteCounted(ctx context.Context, digest string, progress func
 	now, err := c.count(ctx, func(path string, stat *messages.Stat, denied bool) {
 		g := jute.Guard{Czxid: stat.Czxid, Version: -1, Aversion: -1, Creates: -1}
 		if !c.Guards { // see deletePinned
-			g.Aversion, g.Creates = stat.Aversion, creates(stat)
+			g.Aversion = stat.Aversion
+			g.Creates = creates(stat)
 		}
 		if denied && stat.NumChildren > 0 {
 			obstacle = &client.Error{Op: messages.OpGetChildren, Path: path, Err: messages.ErrNoAuth}

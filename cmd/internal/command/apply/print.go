@@ -35,14 +35,15 @@ func (p *plan) print(w io.Writer) {
 		section(p.report.label(h.Name), "error: "+h.err.Error())
 	}
 	if p.noQuorum != nil && slices.ContainsFunc(p.hosts, func(h *host) bool { return h.running }) {
-		section("While the ensemble has no quorum or cannot be queried, no member that serves clients is restarted or removed:", p.noQuorum.Error())
+		section("While the ensemble has no quorum or cannot be queried, no member that serves clients is restarted or removed:",
+			p.noQuorum.Error())
 	}
 }
 
 // warnings names the hosts that are not what the operator may expect.
 func (p *plan) warnings() (list []string) {
 	for _, name := range p.dir.LockedOut {
-		list = append(list, fmt.Sprintf("%s is revoked, so it cannot be a member: run troupe cert renew %[1]s, or troupe init --replace or --remove",
+		list = append(list, fmt.Sprintf("%s is revoked, so it is no member: run troupe cert renew %[1]s, or troupe init --replace or --remove",
 			name))
 	}
 	for _, h := range p.hosts {
