@@ -32,15 +32,17 @@ type run struct {
 	first, last     messages.Zxid
 	firstMs, timeMs int64  // of the first and the last delete
 	path            string // of the last delete
+	deletes         int
 	request         deleteRequest
 
-	doubt    boundary // the last point in the run at which another command may have started
+	doubt    boundary // the longest pause in the run, if another command may have started there
 	previous boundary // the start of the run, if it ended another one before maxDeleteGapMs
 }
 
 // boundary is a point between two deletes of a session.
 type boundary struct {
 	path    string // of the delete before it; "" if there is no such point
+	deletes int    // in the run before it
 	pauseMs int64
 	at      messages.Zxid // the state that a user gets by deciding the other way
 }
@@ -79,14 +81,15 @@ func (r *run) add(t *txn, path string) *run {
 		restarts := r.request.final && ((batched && t.Xid != r.request.xid+1) || (!batched && r.request.batch > 0))
 		switch {
 		case restarts && pause >= commandGapMs && t.Zxid.Epoch() == r.last.Epoch():
-			r = &run{session: t.Session, first: t.Zxid, firstMs: t.Seen, previous: boundary{r.path, pause, r.first - 1}}
-		case restarts || pause >= commandGapMs:
-			r.doubt = boundary{r.path, pause, t.Zxid - 1}
+			r = &run{session: t.Session, first: t.Zxid, firstMs: t.Seen, previous: boundary{r.path, r.deletes, pause, r.first - 1}}
+		case (restarts || pause >= commandGapMs) && pause >= r.doubt.pauseMs:
+			r.doubt = boundary{r.path, r.deletes, pause, t.Zxid - 1}
 		}
 	}
 	if t.Zxid != r.last {
 		r.request = requestOf(t, r.request)
 	}
+	r.deletes++
 	r.last = t.Zxid
 	r.timeMs = t.Seen
 	r.path = strings.Clone(path)
@@ -96,8 +99,9 @@ func (r *run) add(t *txn, path string) *run {
 // notes describes the deletes that may have been attributed to the wrong command.
 func (r *run) notes() (notes []string) {
 	if b := r.doubt; b.path != "" {
-		notes = append(notes, fmt.Sprintf("The deletes up to that of %s are included, but may have been a separate command: the session "+
-			"continued %.1f s later. To leave them out, run undelete with --at %v.", b.path, float64(b.pauseMs)/1000, b.at))
+		notes = append(notes, fmt.Sprintf("The deletes up to that of %s are included (%d of %d), but may have been a separate command: "+
+			"the session continued %.1f s later. To leave them out, run undelete with --at %v.",
+			b.path, b.deletes, r.deletes, float64(b.pauseMs)/1000, b.at))
 	}
 	if b := r.previous; b.path != "" {
 		notes = append(notes, fmt.Sprintf("The deletes up to that of %s are not included, because they look like a separate command, %.1f s "+

@@ -242,7 +242,7 @@ func TestListedNodesHaveTheirValues(t *testing.T) {
 }
 
 // TestCommandsOfOneSession deletes the children a to d of /app, and then /app, which is written as a dot. In a script, "a" is a single
-// delete, "[ab]" a multi, "read" a request that is not logged, and "pause" five seconds.
+// delete, "[ab]" a multi, "read" a request that is not logged, "pause" five seconds, and "stall" two.
 func TestCommandsOfOneSession(t *testing.T) {
 	for _, c := range []struct{ name, script, restored, note string }{
 		{"delete and deleteall", "a pause read [bcd.]", "bcd", "/app/a are not included"},
@@ -251,6 +251,7 @@ func TestCommandsOfOneSession(t *testing.T) {
 		{"no pause, or a batch sent again", "a read [bcd.]", "abcd", "/app/a are included"},
 		{"Kazoo or Curator", "a read b read c read d .", "abcd", ""},
 		{"Kazoo or Curator with a retry", "a read b pause read c read d .", "abcd", "/app/b are included"},
+		{"a delete, and Kazoo with a retry", "a pause read b read c stall read d .", "abcd", "/app/a are included (1 of 5)"},
 		{"batches", "[ab] read [cd] [.]", "abcd", ""},
 		{"batches with a stall", "[ab] pause read [cd] [.]", "abcd", "/app/b are included"},
 		{"batches of one with a stall", "[a] pause [b] pause read [c] [d] [.]", "abcd", "/app/b are included"},
@@ -262,8 +263,8 @@ func TestCommandsOfOneSession(t *testing.T) {
 		}
 		now := int64(k.next) * 1000
 		for step := range strings.FieldsSeq(c.script) {
-			if step == "pause" {
-				now += 5000
+			if ms := map[string]int64{"pause": 5000, "stall": 2000}[step]; ms > 0 {
+				now += ms
 				continue
 			}
 			k.xid++

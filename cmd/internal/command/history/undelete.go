@@ -17,6 +17,7 @@ import (
 const undeleteLong = `Restores a deleted node and the descendants that were deleted with it, including data, ACLs and timestamps.
 Versions and sequence numbers continue above their last values. Ephemeral nodes belong to client sessions and are not restored. Nodes
 that already exist keep their data, so you can resume an interrupted undelete by running it again.
+The log does not mark commands, so nodes that the same session deleted just before may be included. The preview notes a pause.
 
 "troupe history PATH --all" lists deleted nodes. By default the state just before the deletion is restored. --at selects the state right
 after an earlier transaction instead, and can also restore missing descendants of a node that still exists.`
