@@ -76,7 +76,7 @@ func (s *Service) previewACL(r *Request, progress func(int)) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.Nodes = all.Nodes+all.Denied
+	f.Nodes = all.Nodes + all.Denied
 	f.Same = all.Same
 	f.Denied = all.Denied
 	f.Digest = all.Digest()

@@ -41,20 +41,20 @@ function LiveNodes({ query, me, canWrite }) {
     setOpened(false);
     if (asked) go(toNodes({ path }));
   };
-  const pane = html`<${Node} path=${path} me=${me} canWrite=${canWrite} onChange=${() => setRound((n) => n + 1)} />`;
-  // Replace the page only if no list was loaded. After that, the user may be editing the node in the right pane.
-  if (!searching && !listed.busy && listed.error?.code === "NoNode" && !listed.list)
-    return html`<section class="card"><${Missing} path=${query.in || path} /></section>${kept(path) && pane}`;
+  const absent = !searching && !listed.busy && listed.error?.code === "NoNode" && !listed.list;
+  const missing = absent && html`<section class="card"><${Missing} path=${query.in || path} /></section>`;
+  // With a loaded list or a draft, the user may be editing the node in the right pane, which must then stay mounted.
+  if (missing && !kept(path)) return missing;
   const shared = { path, folder: listed.list?.path ?? (query.in || path), listed, round, users: me.users, expanded };
   return html`<div class="two nodes">
     ${
       searching
         ? html`<${Find} query=${query} below=${below} search=${search} onClose=${close} />`
-        : html`<${Tree} query=${query} shared=${shared} onSearch=${() => setOpened(true)} />`
+        : missing || html`<${Tree} query=${query} shared=${shared} onSearch=${() => setOpened(true)} />`
     }
     <div class="details">
       ${asked && html`<${Results} query=${query} below=${below} search=${search} />`}
-      ${pane}
+      <${Node} path=${path} me=${me} canWrite=${canWrite} onChange=${() => setRound((n) => n + 1)} />
     </div>
   </div>`;
 }
