@@ -42,6 +42,7 @@ var remedies = map[string]remedy{
 	}},
 	"backup restore": {code: notRestored, voters: 1, provoke: loseAllDisks},
 	"consumer skip":  {code: status.ConsumerFailing, voters: 1, provoke: poisonWebhook},
+	"roll":           {code: status.RestartPending, voters: 3, provoke: func(o *operator) { o.machine(1).Set("maxCnxns=1000") }},
 	"cli setAcl": {code: "root_open", voters: 1, arguments: "/ sasl:admin:cdrwa,world:anyone:r", provoke: func(o *operator) {
 		o.troupe("cli", "setAcl", "/", "world:anyone:cdrwa")
 	}},
@@ -53,7 +54,7 @@ var remedies = map[string]remedy{
 
 // harmless lists the advised commands that change no data.
 var harmless = []string{
-	"help", "status", "backup list", "backup save", "cli find", "cli top", "limit list", "user list", "roll --dry-run",
+	"help", "status", "backup list", "backup save", "cli find", "cli top", "limit list", "user list", "apply",
 	"takeover --dry-run",
 }
 
