@@ -85,7 +85,7 @@ func (o *owner) changeSettings(lines ...string) {
 	}
 	o.push("zoo.cfg")
 	o.restart(o.e.Follower().ID)
-	o.expectServing(status.Degraded, settingsDiffer)
+	o.expectServing(status.Degraded, settingsDiffer, status.RestartPending)
 	o.shell("troupe roll --yes")
 	o.expectServing(status.OK)
 }
