@@ -253,7 +253,7 @@ func (ms *membership) proposedElsewhere(e election.ProposedElsewhere) {
 	if ms.Proposed().Version == members.Version { // it counts here too
 		ms.tryStore()
 	}
-	m.then(func() { ms.announce() })
+	m.then(func() { ms.announce() }, m.attendance.changed)
 }
 
 // ensemble returns what prep must know of the members. It is empty for a server that appears standalone.

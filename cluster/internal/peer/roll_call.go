@@ -76,10 +76,21 @@ func (a *attendance) changed() {
 }
 
 // roll returns the present voters. A server that lists other voters than this one is not among them, and is returned in differing.
+//
+// The servers that have acknowledged a proposed membership need a quorum of it, so it can make a roll call necessary even if this server
+// has only heard of it. It may have been abandoned, so it does not delay a roll call that is needed anyway.
 func (a *attendance) roll() (roll *roster.Roll, differing []messages.ServerID) {
+	rules, _ := a.m.members.Rules() // an invalid membership stops the server elsewhere, and without rules no roll call is needed
+	roll, differing = a.rollOf(rules)
+	if heard := a.m.members.proposal().Rule; heard != nil && !roll.Needed() {
+		return a.rollOf(append(rules, heard))
+	}
+	return roll, differing
+}
+
+func (a *attendance) rollOf(rules []quorum.Rule) (roll *roster.Roll, differing []messages.ServerID) {
 	m := a.m
-	current := a.m.members.Located()
-	rules, _ := m.members.Rules() // an invalid membership stops the server elsewhere, and without rules no roll call is needed
+	current := m.members.Located()
 	roll = &roster.Roll{
 		Roster: m.identity.known, Members: current, Rules: rules,
 		Present: map[messages.ServerID]*messages.Credentials{m.config.Self: m.identity.credentials()},
