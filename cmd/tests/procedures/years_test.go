@@ -30,6 +30,7 @@ const (
 	historyShortened  = "backup_history_shortened"
 	notRestored       = "backup_not_restored"
 	loginMissing      = "login_missing"
+	unreachable       = "address_unreachable"
 )
 
 var memberIsDown = []string{status.MemberAway, status.OneMoreLoss}
@@ -95,7 +96,7 @@ func (o *owner) replaceHost() {
 	o.expectServing(status.Degraded, memberIsDown...)
 	o.shell("troupe init zk4 --out prod --replace zk3")
 	o.shell("troupe leave zk3 --yes")
-	o.expectServing(status.Degraded, status.FewVoters, status.NoSpare)
+	o.expectServing(status.Degraded, status.FewVoters, status.NoSpare, unreachable) // the context already lists zk4
 	o.push("zoo.cfg", "member-ca.pem")
 	o.deploy(4)
 	r := o.expectServing(status.OK)
