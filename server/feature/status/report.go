@@ -1,9 +1,11 @@
 package status
 
 import (
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/text"
 )
 
 // Severity ranks a finding. The worst finding determines the verdict; notes leave it at ok.
@@ -87,4 +89,13 @@ type Member struct {
 	Facts       *Facts `json:"facts"` // null if it did not respond
 
 	RoundTripMs float64 `json:"round_trip_ms,omitempty"` // see Learner.RoundTripMs; absent for the leader
+}
+
+// Host returns the host of the member's first address in the membership, or "" if it has none.
+func (m Member) Host() string {
+	if len(m.Addresses) == 0 {
+		return ""
+	}
+	quorumAddress, _, _ := strings.CutLast(m.Addresses[0], ":")
+	return text.Host(quorumAddress)
 }

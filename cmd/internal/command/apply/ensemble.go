@@ -22,7 +22,6 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/command/provision"
 	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 	"github.com/troupekeeper/troupe/server/tool/connect"
@@ -153,11 +152,10 @@ func (r report) followsZooKeeper() bool {
 
 // hostOf returns the host of a member, or "" if the server is not a member.
 func hostOf(m status.Member) string {
-	if m.Role == "" || len(m.Addresses) == 0 {
+	if m.Role == "" {
 		return ""
 	}
-	withQuorumPort, _, _ := strings.CutLast(m.Addresses[0], ":")
-	return text.Host(withQuorumPort)
+	return m.Host()
 }
 
 // member returns the member on a host, or nil.

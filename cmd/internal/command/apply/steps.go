@@ -13,17 +13,13 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/internal/command/leave"
 	"github.com/troupekeeper/troupe/cmd/internal/command/provision"
+	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/tool/adminport"
-	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
 
-const (
-	pollInterval   = 500 * time.Millisecond
-	reportInterval = 15 * time.Second // between reports of the reason for a long wait
-	// stopTimeout limits the first contact with a removed host, which may be lost.
-	stopTimeout = 15 * time.Second
-)
+// stopTimeout limits the first contact with a removed host, which may be lost.
+const stopTimeout = 15 * time.Second
 
 // say reports a step.
 func (p *plan) say(name, step string) {
@@ -40,8 +36,8 @@ func (p *plan) run(ctx context.Context, name string, a action, input files) erro
 
 // await polls the status until the ensemble has a quorum and check, if not nil, succeeds. It returns the last error after the timeout.
 func (p *plan) await(ctx context.Context, timeout time.Duration, check func(report) error) error {
-	begun := time.Now()
-	for reported := begun; ; {
+	poller := operate.Poller{Timeout: timeout, Interval: operate.PollInterval, Now: time.Now, Waits: p.cmd.ErrOrStderr()}
+	return poller.Until(ctx, func() error {
 		r, err := p.ensemble.status(ctx)
 		if len(r.Members) > 0 {
 			p.report = r
@@ -49,17 +45,8 @@ func (p *plan) await(ctx context.Context, timeout time.Duration, check func(repo
 		if err == nil && check != nil {
 			err = check(r)
 		}
-		if err == nil || time.Since(begun) > timeout {
-			return err
-		}
-		if time.Since(reported) >= reportInterval {
-			p.cmd.PrintErrln("still waiting:", text.PrintableLines(err.Error()))
-			reported = time.Now()
-		}
-		if err := sleep.For(ctx, pollInterval); err != nil {
-			return err
-		}
-	}
+		return err
+	})
 }
 
 // interim returns the wanted files of a host, as far as they work with the running members. The member truststore still accepts the

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -125,14 +126,14 @@ func (d *Directory) Files(h Host) (map[string][]byte, error) {
 		return nil, err
 	}
 	values := config.ParseValues(text)
+	outputs := slices.Collect(maps.Keys(values.Outputs()))
 	files := map[string][]byte{}
 	err = fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
-		isOutput := func(key string) bool { return values[key] != "" && path.Clean(values[key]) == name }
+		isOutput := func(key string) bool { return path.Clean(values[key]) == name }
 		switch {
 		case err != nil || name == ".":
 			return err
-		case strings.HasPrefix(entry.Name(), ".") || strings.HasSuffix(name, "~") ||
-			slices.ContainsFunc([]string{"dataDir", "dataLogDir", "backup.dir", "log.file", "stage.audit.file"}, isOutput):
+		case strings.HasPrefix(entry.Name(), ".") || strings.HasSuffix(name, "~") || slices.ContainsFunc(outputs, isOutput):
 			if entry.IsDir() {
 				return fs.SkipDir
 			}

@@ -62,7 +62,7 @@ func New() *cobra.Command {
 		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
 		e := &ensemble{&operate.Ensemble{Flags: flags, Command: cmd}}
 		r := &roller{
-			ensemble: e, hook: hook, force: force, wait: wait, interval: pollInterval,
+			ensemble: e, hook: hook, force: force, wait: wait, interval: operate.PollInterval,
 			now: time.Now, out: cmd.OutOrStdout(), waits: cmd.ErrOrStderr(), ignoreStages: ignoreStages,
 		}
 		if flags.JSON {

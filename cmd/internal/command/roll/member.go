@@ -23,7 +23,7 @@ type Restart struct {
 // Run restarts the member, and returns when it is in sync and its stages have been tried. Canceling ctx has no effect after Start.
 func (s Restart) Run(ctx context.Context, e *operate.Ensemble) error {
 	r := &roller{
-		ensemble: &ensemble{e}, only: s.Member, start: s.Start, force: s.Force, wait: s.Wait, interval: pollInterval,
+		ensemble: &ensemble{e}, only: s.Member, start: s.Start, force: s.Force, wait: s.Wait, interval: operate.PollInterval,
 		now: time.Now, out: e.Command.OutOrStdout(), waits: e.Command.ErrOrStderr(), ignoreStages: s.IgnoreStages,
 	}
 	all := progress{s.Member: false}

@@ -19,14 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/feature/probes"
 	"github.com/troupekeeper/troupe/server/feature/status"
 	"github.com/troupekeeper/troupe/server/tool/screen"
-	"github.com/troupekeeper/troupe/server/tool/sleep"
 )
-
-// pollInterval is the time between requests for the ensemble's state.
-const pollInterval = 500 * time.Millisecond
-
-// reportInterval is the time between reports of the reason for a long wait.
-const reportInterval = 15 * time.Second
 
 // members is the set of ensemble operations that a roller uses.
 type members interface {
@@ -51,7 +44,7 @@ type roller struct {
 	start func() error      // if not nil, it restarts that member
 
 	ignoreStages bool          // continue although a stage is down
-	hookInterval time.Duration // time between polls while the hook runs; 0 means reportInterval
+	hookInterval time.Duration // time between polls while the hook runs; 0 means operate.ReportInterval
 }
 
 // restarted describes a member that has restarted and is back in sync.
@@ -131,7 +124,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 		}
 		if err := r.absent(plan, all); err != nil {
 			if absences++; absences >= absenceChecks {
-				return finalError{err}
+				return operate.FinalError{Err: err}
 			}
 			return err
 		}
@@ -145,7 +138,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 		}
 		err = fmt.Errorf("server %d is not safe to stop: %s", m.ID, m.Reason)
 		if !m.LinksMissing && !slices.ContainsFunc(plan.Members, func(m probes.Planned) bool { return !m.InStep }) {
-			return finalError{fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err)}
+			return operate.FinalError{Err: fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err)}
 		}
 		return err
 	})
@@ -265,7 +258,7 @@ func (r *roller) runHook(ctx context.Context, run func() error) error {
 		select {
 		case err := <-done:
 			return err
-		case <-time.After(cmp.Or(r.hookInterval, reportInterval)):
+		case <-time.After(cmp.Or(r.hookInterval, operate.ReportInterval)):
 			_, _ = r.ensemble.plan(ctx) // the next step reports a lasting failure
 		}
 	}
@@ -297,22 +290,7 @@ func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun 
 	return now, err
 }
 
-// finalError wraps an error that roller.until must return immediately instead of retrying.
-type finalError struct{ error }
-
-// The until method calls attempt repeatedly, and stops when it succeeds or r.wait has elapsed. Only the last error is returned.
+// The until method calls attempt until it succeeds or r.wait has elapsed.
 func (r *roller) until(ctx context.Context, attempt func() error) error {
-	for begun, reported := r.now(), r.now(); ; {
-		err := attempt()
-		if err == nil || errors.As(err, &finalError{}) || r.now().Sub(begun) > r.wait {
-			return err
-		}
-		if now := r.now(); now.Sub(reported) >= reportInterval {
-			fmt.Fprintf(r.waits, "still waiting: %v\n", err)
-			reported = now
-		}
-		if err := sleep.For(ctx, r.interval); err != nil {
-			return err
-		}
-	}
+	return operate.Poller{Timeout: r.wait, Interval: r.interval, Now: r.now, Waits: r.waits}.Until(ctx, attempt)
 }

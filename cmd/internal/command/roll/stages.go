@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/troupekeeper/troupe/cmd/internal/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/server/feature/probes"
@@ -47,7 +48,7 @@ func (r *roller) tryStages(ctx context.Context, all progress, id messages.Server
 		}
 		failures++
 		if failures >= absenceChecks {
-			return finalError{err}
+			return operate.FinalError{Err: err}
 		}
 		return err
 	})
@@ -90,7 +91,7 @@ func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Pl
 				failures++
 			}
 			if failures >= absenceChecks {
-				return finalError{fmt.Errorf("%w\n%s%s", err, r.stageErrors(ctx, m.ID), stageAdvice)}
+				return operate.FinalError{Err: fmt.Errorf("%w\n%s%s", err, r.stageErrors(ctx, m.ID), stageAdvice)}
 			}
 			return err
 		}

@@ -12,11 +12,8 @@ import (
 
 // hostOf returns the host by which the membership knows a member. If the report lacks it, it returns the host of the client address.
 func hostOf(m status.Member) string {
-	if len(m.Addresses) > 0 {
-		quorumAddress, _, _ := strings.CutLast(m.Addresses[0], ":") // host:port:port
-		if host := text.Host(quorumAddress); !net.ParseIP(host).IsUnspecified() {
-			return host
-		}
+	if host := m.Host(); host != "" && !net.ParseIP(host).IsUnspecified() {
+		return host
 	}
 	return text.Host(m.ClientAddress)
 }
