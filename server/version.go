@@ -11,7 +11,7 @@ import (
 
 const (
 	// Version is Troupe's own version.
-	Version = "0.7.0"
+	Version = "0.8.0"
 	// CompatVersion is the version of ZooKeeper whose client protocol and commands this server speaks. It leads every
 	// version text, because clients and monitoring decide by it what a server can do.
 	CompatVersion = "3.9.4"

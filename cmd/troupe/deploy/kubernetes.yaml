@@ -102,7 +102,7 @@ spec:
                   matchLabels: {app: troupe}
       containers:
         - name: troupe
-          image: troupe:0.7.0
+          image: troupe:0.8.0
           # --join names the headless service above. The ensemble is bootstrapped only when pods 0 to 2 have found each other and all
           # are empty, so a pod with a new volume never bootstraps a second ensemble.
           args: [serve, --join, troupe, --bootstrap-expect, "3"]

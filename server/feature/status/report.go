@@ -20,7 +20,7 @@ const (
 )
 
 // revision is the value of Report.Revision. Increment it in each release that adds kinds of findings.
-const revision = 5
+const revision = 6
 
 // Report is the health status of an ensemble or a standalone server.
 type Report struct {
