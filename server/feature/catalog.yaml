@@ -504,8 +504,8 @@
         - code: login_missing
           text: it has refused clients without a valid login
           next: troupe help applications
-    - meaning: "*Note.* A member is too old to keep new nodes in subtrees private."
-      fix: Upgrade it, and repeat each `troupe user add --subtree`.
+    - meaning: "*Note.* New nodes in subtrees may be open, as while the members follow ZooKeeper."
+      fix: Finish the migration, and repeat each `troupe user add --subtree`.
       kinds:
         - code: subtrees_not_enforced
           text: it has a note about the subtrees of users
@@ -516,7 +516,7 @@
         - code: subtree_open
           text: it has a note about the subtrees of users
           next: troupe user list
-    - meaning: "*Note.* Every client can change `/` despite `sasl.rootUsers`, as after a restore."
+    - meaning: "*Note.* Every client can change `/` despite `sasl.rootUsers`, as after an import or a rebuild."
       fix: Set its ACL with `troupe cli setAcl`.
       kinds:
         - code: root_open

@@ -17,7 +17,7 @@ import (
 // context setting except passwords.
 func AddSettings(set *pflag.FlagSet) *Flags {
 	set.String(server, "", "servers and chroot: host:port[,host:port…][/chroot]")
-	set.String(admin, "", "admin port of a server: [https://]host:port (default: port 8080 on the servers)")
+	set.String(admin, "", "admin port of a server: [https://]host:port (default: the client ports, then port 8080)")
 	set.String(timeout, "", "session timeout, for example 10s")
 	set.Bool(protected, false, "require typing the context's name before deletions and bulk changes")
 	set.Bool(readOnly, false, "reject all writes in this context")

@@ -74,7 +74,7 @@ func New(version string) *cobra.Command {
 	flags.SetInterspersed(false)
 	AddSessionFlags(flags, &o.Servers, &o.Timeout, &o.Wait)
 	flags.StringVar(&o.Admin, "admin", "", "admin server address for commands such as leader and move-leader: [https://]host:port[/path]; "+
-		"or set $TROUPE_ADMIN (default: port 8080 on the hosts in --server)")
+		"or set $TROUPE_ADMIN (default: the client ports in --server, then port 8080)")
 	flags.BoolVarP(&o.ReadOnly, "readonly", "r", false, "allow connecting to a read-only server")
 	addOutputFlags(flags, &o)
 	flags.BoolVarP(&o.Verbose, "verbose", "v", false, "print session state changes")

@@ -30,7 +30,7 @@ import (
 const historyLong = `Lists the changes to a node, newest first, with the value, zxid, time, user and client address of each. It also
 works for deleted nodes. --all includes changes to the node's descendants.
 
-A member reads the history from its snapshots and transaction log, so the history starts at the oldest files that have not been purged.
+A member reads the history from its snapshots, transaction log and backup.dir, so the history starts at the oldest remaining files.
 The last line of the output shows that starting point. Members remember the users and addresses of recent sessions until they
 restart; for other changes, the session id is shown. For a lasting record, set audit.enable=true and stage.audit.file=FILE on every member.
 

@@ -27,8 +27,8 @@ const long = `Disconnects clients of the fullest members, which turn each away o
 Use --skip-user where a disconnect does harm. Flink restarts its jobs (see troupe help flink). aiozk can stall for a session timeout, and
 again at each later refused multi.
 
-ClickHouse, local sessions and timeouts below 6 s are always skipped. All voters must be in sync, and support this command. It exits with 1
-if a client does not reconnect, or a member ends up over 10% from the mean.`
+ClickHouse, local sessions and timeouts below 6 s are always skipped. All voters must be in sync. It exits with 1 if a client does
+not reconnect, or a member ends up over 10% from the mean.`
 
 const (
 	// maxFutile is the number of clients that may return to full members in a row, or of steps without effect, before the command gives up.

@@ -23,8 +23,7 @@ func topCommand() *Command {
 	return &Command{
 		Name: "top", Usage: "[-by column] [-group what] [-depth levels] [-n number] [path]", Most: 1,
 		About: "shows the busiest clients of all members, or with -group path the busiest subtrees below a path; on a terminal it refreshes " +
-			"every two seconds until q or Ctrl-C. Use --admin if the admin port is not the default. To slow a client down, run " +
-			"troupe limit add --address IP --rate N --for 1h",
+			"every two seconds until q or Ctrl-C. To slow a client down, run troupe limit add --address IP --rate N --for 1h",
 		Example: "top -by watches -group address",
 		Options: []Option{
 			{"by", "column", "sort by requests (default), bytes or watches; clients also by latency, waiting or ephemerals"},
