@@ -19,7 +19,7 @@ func TestManualWordBudget(t *testing.T) {
 		}
 		words[kind] += len(strings.Fields(p.Text))
 	}
-	for kind, limit := range map[string]int{"written": 47_000, "generated": 48_000} {
+	for kind, limit := range map[string]int{"written": 44_000, "generated": 48_000} {
 		t.Logf("%d of %d %s words", words[kind], limit, kind)
 		if words[kind] == 0 || words[kind] > limit {
 			t.Errorf("the %s pages have %d words, want 1 to %d; CONTRIBUTING.md explains what belongs in the manual", kind, words[kind], limit)
