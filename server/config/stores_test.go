@@ -75,6 +75,18 @@ func TestStoresOfOneDirection(t *testing.T) {
 	}
 }
 
+func TestOptionalClientCertificatesWarnWithoutATruststore(t *testing.T) {
+	const base = "dataDir=/data\nsecureClientPort=2281\nssl.keyStore.location=/key.pem\nssl.clientAuth=want\n"
+	for line, warns := range map[string]bool{
+		"": true, "ssl.trustStore.location=/ca.pem": false, "ssl.server.trustStore.location=/ca.pem": false,
+	} {
+		_, warnings, err := loadText(base+line, nil, nil, nil)
+		if err != nil || strings.Contains(fmt.Sprint(warnings), "ssl.trustStore.location") != warns {
+			t.Errorf("%q: %v, %v", line, warnings, err)
+		}
+	}
+}
+
 func TestRequiredClientCertificatesNeedATruststore(t *testing.T) {
 	const base = "dataDir=/data\nsecureClientPort=2281\nssl.keyStore.location=/key.pem\n"
 	for line, refused := range map[string]bool{

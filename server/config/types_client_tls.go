@@ -239,9 +239,17 @@ func (l *loader) validateClientTLS() {
 		l.fail(clientSSL+key, err.Error())
 	}
 	l.warnUnsupported(clientSSL, t)
-	if t.TrustStore == "" && c.ClientCerts.TrustStore == "" && t.ClientAuth == "NEED" {
+	if t.TrustStore != "" || c.ClientCerts.TrustStore != "" {
+		return
+	}
+	switch t.ClientAuth {
+	case "NEED":
 		l.fail(clientSSL+"trustStore.location", "is required when ssl.clientAuth is need, which is the default; it must name a truststore "+
 			"that holds the certificates of the clients' CAs. If clients have no certificates, set ssl.clientAuth=none")
+	case "WANT":
+		l.warnIf(clientSSL+"clientAuth", func(string) string {
+			return "no client can log in with a certificate, because ssl.trustStore.location is not set: set that key, or ssl.clientAuth=none"
+		})
 	}
 }
 
