@@ -201,8 +201,9 @@ func checkBucket(dir string) (err error) {
 	return err
 }
 
+// namesInputFile omits the keys passwordPath, whose values Settings redacts. The loader of a store reads its password file.
 func namesInputFile(key string) bool {
-	suffixes := []string{"Store.location", ".passwordPath", ".crl.location", ".tokenFile", ".login.config", ".krb5.conf"}
+	suffixes := []string{"Store.location", ".crl.location", ".tokenFile", ".login.config", ".krb5.conf"}
 	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(key, suffix) })
 }
 

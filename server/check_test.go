@@ -21,6 +21,7 @@ func TestCheckReportsAllUnusableFiles(t *testing.T) {
 		"dataDir": filepath.Join(dir, "new", "data"), "log.file": filepath.Join(dir, "log"), "backup.dir": filepath.Join(dir, "backups"),
 		"secureClientPort": "2281", "ssl.keyStore.location": store, "ssl.trustStore.location": ca.Trust(), "join": "localhost",
 		"sslQuorum": "true", "ssl.quorum.keyStore.location": store, "ssl.quorum.trustStore.location": ca.Trust(),
+		"ssl.keyStore.passwordPath": ca.Write("password", "secret"),
 	}
 	keeper := t.TempDir()
 	if err := os.WriteFile(filepath.Join(keeper, "changelog_1_100000.bin"), []byte("log"), 0o600); err != nil {
