@@ -71,8 +71,8 @@ func (h *host) inspect(ctx context.Context, s *software, timeout time.Duration) 
 		h.program = command[0]
 	}
 	switch configPath := path.Join(provision.InstallDir, provision.ConfigFile); {
-	case h.program != "" && !slices.Contains(command, configPath):
-		return fmt.Errorf("its service does not use %s: see systemctl cat troupe", configPath)
+	case h.program != "" && (!slices.Contains(command, "serve") || !slices.Contains(command, configPath)):
+		return fmt.Errorf("its service must have the arguments serve %s: see systemctl cat troupe", configPath)
 	case !members.Supported(release(h.nextVersion)):
 		return fmt.Errorf("it would run Troupe %s, and the oldest supported release is %s", release(h.nextVersion), members.OldestRelease)
 	case result.has("rejected"):
