@@ -104,15 +104,17 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
 	}
 	foreign := q.AtMs == 0 && q.AtZxid == 0 && (info.Ensemble == 0 || info.Ensemble != s.env.Store.EnsembleID())
-	if foreign { // clients may have seen later writes in the backup's ensemble
+	var age time.Duration
+	if foreign { // clients may have seen later writes in the backup's ensemble, or in one that was rebuilt from the same backup
 		restored.Fork(info.Zxid)
+		age = time.UnixMilli(s.env.Runtime.Clock.WallMs()).Sub(info.Time)
 	}
 	choice, err := s.chooseUsers(restored, view.Tree, q.KeepUsers, foreign)
 	if err != nil {
 		return nil, problem(http.StatusConflict, unchanged(err))
 	}
 	warnings = append(warnings, choice.warnings...)
-	zxid := s.restoreZxid(view, restored)
+	zxid := s.restoreZxid(view, restored, age)
 	first := &Report{Phase: PhaseCompare, Warnings: optional(warnings), Backup: &Backup{
 		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
 	}}
@@ -202,12 +204,20 @@ func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.In
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
-// restoreZxid returns the zxid for the restore of a backup's tree.
-func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Zxid {
+// withAge adds an epoch for each second of a backup's age, so that a later rebuild from the same backup does not repeat the zxids of an
+// earlier one. The limits keep a wrong clock from using up the epochs.
+func withAge(zxid messages.Zxid, age time.Duration) messages.Zxid {
+	const maxAge, maxEpoch = 2 * 365 * 24 * time.Hour, 1 << 30
+	seconds := uint32(min(max(age, 0), maxAge) / time.Second)
+	return max(zxid, messages.MakeZxid(min(zxid.Epoch()+seconds, maxEpoch), 0))
+}
+
+// restoreZxid returns the zxid for the restore of a backup's tree. The age is 0 for this ensemble's own backups.
+func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree, age time.Duration) messages.Zxid {
 	newest := restored.LastZxid()
 	view.Tree.Read(func(t *tree.Tree) {
 		if t.ForkedAfter(newest) || restored.ForkedAfter(newest) {
-			newest = persistence.BeyondFork(newest)
+			newest = withAge(persistence.BeyondFork(newest), age)
 		}
 	})
 	if view.Role == stage.RoleStandalone {

@@ -96,6 +96,38 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 	}
 }
 
+// TestSecondRebuildDoesNotRepeatZxids dates a backup back, as if an hour had passed between two rebuilds from it.
+func TestSecondRebuildDoesNotRepeatZxids(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	lost := tree.New()
+	header := &messages.TxnHeader{Zxid: messages.MakeZxid(7, 1)}
+	if err := lost.Apply(header, &messages.CreateTxn{Path: "/old", ParentCreates: 1}, &tree.Result{}); err != nil {
+		t.Fatal(err)
+	}
+	rebuild := func(age time.Duration) (epoch uint32) {
+		name := filepath.Join(t.TempDir(), "a.backup")
+		_, errSave := file.SaveTree(disk.OSFS{}, name, lost, 1, file.Of(lost.Summary(), time.Now().Add(-age), "", ""))
+		backup, errRead := os.ReadFile(name)
+		if err := errors.Join(errSave, errRead); err != nil {
+			t.Fatal(err)
+		}
+		e := servertest.Start(t, servertest.Options{Voters: 1, Keys: servertest.Keys(superDigest)})
+		if r := post(e.Members[0], "/restore", string(backup)); r.Status != 200 {
+			t.Fatalf("%d %s", r.Status, r.Body)
+		}
+		_, stat, err := e.Connect().CreateStat(t.Context(), "/lock", nil, client.CreateOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return stat.Czxid.Epoch()
+	}
+	const elections = 1000
+	if first, second := rebuild(time.Hour), rebuild(2*time.Hour); second <= first+elections {
+		t.Errorf("the first rebuild continues in epoch %d, and the second in %d", first, second)
+	}
+}
+
 // TestNewEnsembleBeginsWithABackup starts all members from the same backup. The ensemble must continue above all zxids in the backup,
 // and a server that has data must be left unchanged.
 func TestNewEnsembleBeginsWithABackup(t *testing.T) {
