@@ -138,7 +138,8 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 		}
 		err = fmt.Errorf("server %d is not safe to stop: %s", m.ID, m.Reason)
 		if !m.LinksMissing && !slices.ContainsFunc(plan.Members, func(m probes.Planned) bool { return !m.InStep }) {
-			return operate.FinalError{Err: fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err)}
+			err = fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err)
+			return operate.FinalError{Err: err}
 		}
 		return err
 	})
