@@ -158,7 +158,7 @@ scenario_conflicts() {
 	await troupe cli stat /held
 
 	on zk1 install -d -o troupe /srv/backups
-	init zk1 --set backup.dir=/srv/backups
+	init zk1 --set backup.dir=/srv/backups --encrypt-backups=false
 	expect_exit 1 'cannot write to /srv/backups' prod --yes
 	printf '[Service]\nReadWritePaths=/srv/backups\n' | on zk1 install -D /dev/stdin /etc/systemd/system/troupe.service.d/share.conf
 	on zk1 systemctl daemon-reload

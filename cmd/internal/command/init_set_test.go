@@ -52,6 +52,8 @@ func TestInitRefusesInvalidSettings(t *testing.T) {
 		{"--set tickTime=1000 --open-root", 2, "accept only"},
 		{"--alias lb --set tickTime=1000", 2, "accept only"},
 		{"d --set tickTime=1000", 1, "cannot change d"},
+		{"--set backup.dir=/mnt/backups", 1, "--encrypt-backups"},
+		{"a --set backup.dir=s3://backups/troupe", 1, "--encrypt-backups"},
 		{"--unset tickTim", 1, "has that key"},
 		{"--set admin.serverPort=2281", 1, "its own port"},
 	} {
@@ -59,6 +61,26 @@ func TestInitRefusesInvalidSettings(t *testing.T) {
 	}
 	if !maps.Equal(before, provisionedFiles(t, dir)) {
 		t.Error("a refused command has changed a file")
+	}
+}
+
+func TestInitSetEncryptsBackupsThatLeaveTheDataDisk(t *testing.T) {
+	const share = " --set backup.dir=/mnt/backups"
+	for commands, keyFile := range map[string]string{
+		"init a" + share: "./backup.key",
+		"init a --set backup.dir=s3://backups/troupe":       "./backup.key",
+		"init a --set backup.dir=other":                     "",
+		"init a --encrypt-backups=false" + share:            "",
+		"init a --set backup.keyFile=/own.key" + share:      "/own.key",
+		"init a;init --encrypt-backups;init" + share:        "./backup.key",
+		"init a;init --encrypt-backups=false" + share:       "",
+		"init a;init --set backup.keyFile=/own.key" + share: "/own.key",
+		"init a;init --set backup.dir=other":                "",
+	} {
+		files := runCert(t, cmdtest.MemoryDir(t), strings.Split(commands, ";")...)
+		if got := settingOf(files, "a", "backup.keyFile"); got != keyFile || (files["admin/backup.key"] != "") != (keyFile == "./backup.key") {
+			t.Errorf("%s: the key file is %q, want %q", commands, got, keyFile)
+		}
 	}
 }
 

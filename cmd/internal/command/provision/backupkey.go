@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -14,13 +15,28 @@ import (
 	"github.com/troupekeeper/troupe/messages/text"
 	"github.com/troupekeeper/troupe/messages/textfile"
 	"github.com/troupekeeper/troupe/persistence/backup/encryption"
+	"github.com/troupekeeper/troupe/persistence/bucket"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 const (
 	backupKeyFile    = "backup.key" // the original is in adminDir, and each host has a copy
 	backupKeySetting = "backup.keyFile"
+	backupDirSetting = "backup.dir"
 )
+
+// leavesDataDisk reports whether backups in a directory may be stored apart from the data. Only a relative one is known to be next to it.
+func leavesDataDisk(dir string) bool { return bucket.IsURL(dir) || path.IsAbs(dir) }
+
+// checkEncryption refuses to move a host's backups off its data disk without a key, unless the user has chosen that.
+func (i *initCommand) checkEncryption(c *hostConfig, list []assignment) error {
+	dir := assigned(list, backupDirSetting)
+	if !leavesDataDisk(dir) || c.get(backupKeySetting) != "" || i.settingFlags.Changed("encrypt-backups") {
+		return nil
+	}
+	return fmt.Errorf("anyone who can read %s could read all data: first run troupe init --encrypt-backups --out %s, or pass "+
+		"--encrypt-backups=false", text.Printable(dir), text.ShellWord(i.out))
+}
 
 func backupKeyPath(dir string) string { return filepath.Join(dir, adminDir, backupKeyFile) }
 

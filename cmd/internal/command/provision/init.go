@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -160,7 +161,8 @@ func (i *initCommand) check(extend bool, hosts int) error {
 	set.VisitAll(func(f *pflag.Flag) {
 		forClients := f.Name == "plaintext-clients" || f.Name == "anonymous-clients" || f.Name == "cert-logins"
 		forNewHosts := f.Name == "listen-all" && s.ListenAll && extend && !i.remove
-		if f.Changed && !forNewHosts && (!i.finish || !forClients) {
+		forSet := f.Name == "encrypt-backups" && !s.EncryptBackups && i.assigns()
+		if f.Changed && !forNewHosts && !forSet && (!i.finish || !forClients) {
 			changed = append(changed, f.Name)
 		}
 	})
@@ -211,8 +213,8 @@ func (i *initCommand) create(cmd *cobra.Command, c hostChange) error {
 		return fmt.Errorf("%s already exists and is never overwritten: choose another --out, or pass --add to add hosts to that ensemble",
 			filepath.Join(i.out, adminDir))
 	}
-	if !i.settingFlags.Changed("encrypt-backups") {
-		s.EncryptBackups = s.backupsLeaveDataDisk()
+	if !i.settingFlags.Changed("encrypt-backups") && assigned(c.assignments, backupKeySetting) == "" {
+		s.EncryptBackups = leavesDataDisk(cmp.Or(assigned(c.assignments, backupDirSetting), s.BackupDir))
 	}
 	s.Hosts, s.BootstrapExpect, s.Dir, s.RecordsIssued = hosts, len(hosts), admin, true
 	s.Aliases = c.aliases

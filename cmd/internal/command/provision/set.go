@@ -55,6 +55,14 @@ func parseAssignments(set, unset []string, hostsNamed bool) (list []assignment, 
 	return list, nil
 }
 
+// assigned returns the value that the assignments give a key, or "".
+func assigned(list []assignment, key string) string {
+	if i := slices.IndexFunc(list, func(a assignment) bool { return a.key == key }); i >= 0 {
+		return list[i].value
+	}
+	return ""
+}
+
 // adopt gives the settings the ports of the assignments, so that the files for clients and Prometheus agree with zoo.cfg.
 func (s *settings) adopt(list []assignment) {
 	ports := map[string]*int{"secureClientPort": &s.ClientPort, "admin.serverPort": &s.AdminPort, "metricsProvider.httpsPort": &s.MetricsPort}
@@ -93,6 +101,9 @@ func (i *initCommand) changeSettings(cmd *cobra.Command, named []host, list []as
 	for _, c := range configs {
 		for _, a := range list {
 			c.set(a.key, a.value)
+		}
+		if err := i.checkEncryption(c, list); err != nil {
+			return err
 		}
 		b.replace(c.mode, []byte(c.text), string(c.host), configFile)
 	}

@@ -97,7 +97,7 @@ func (s *settings) flags() *pflag.FlagSet {
 	set.BoolVar(&s.ListenAll, "listen-all", false, "listen on all interfaces even if HOST is an IP address, as a translated address requires")
 	set.BoolVar(&s.NoBackups, "no-backups", false, "do not schedule backups")
 	set.StringVar(&s.BackupDir, "backup-dir", "./backups", "`directory` for scheduled backups, ideally on a share, or s3://BUCKET/PREFIX")
-	set.BoolVar(&s.EncryptBackups, "encrypt-backups", false, "encrypt backups; the default for an absolute or s3:// --backup-dir")
+	set.BoolVar(&s.EncryptBackups, "encrypt-backups", false, "encrypt backups; the default for an absolute or s3:// directory")
 	set.StringSliceVar(&s.FollowZooKeeper, "follow-zookeeper", nil, "migrate from the ZooKeeper servers at these quorum `addresses`")
 	set.StringSliceVar(&s.LeaderPrefer, "leader-prefer", nil, "the `hosts` that should lead, such as all but a distant tie-breaker")
 	set.BoolVar(&s.FollowerCommit, "follower-commit", true, "save a round trip between three members; =false sets followerCommit=false")
@@ -131,11 +131,6 @@ func (s *settings) check() error {
 		return fmt.Errorf("invalid --backup-dir %q: expected a directory on the members or an s3:// URL, in ASCII and without backslashes", dir)
 	}
 	return nil
-}
-
-// backupsLeaveDataDisk reports whether the backups may be stored apart from the data. Only a relative directory is known to be next to it.
-func (s *settings) backupsLeaveDataDisk() bool {
-	return bucket.IsURL(s.BackupDir) || path.IsAbs(s.BackupDir)
 }
 
 // checkPreferred verifies that --leader-prefer names only hosts of the ensemble.
