@@ -123,7 +123,9 @@ func TestSecondRebuildDoesNotRepeatZxids(t *testing.T) {
 		return stat.Czxid.Epoch()
 	}
 	const elections = 1000
-	if first, second := rebuild(time.Hour), rebuild(2*time.Hour); second <= first+elections {
+	first := rebuild(time.Hour)
+	second := rebuild(2 * time.Hour)
+	if second <= first+elections {
 		t.Errorf("the first rebuild continues in epoch %d, and the second in %d", first, second)
 	}
 }
