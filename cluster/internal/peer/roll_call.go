@@ -75,24 +75,27 @@ func (a *attendance) changed() {
 	}
 }
 
-// roll returns the present voters. A server that lists other voters than this one is not among them, and is returned in differing.
-//
-// The servers that have acknowledged a proposed membership need a quorum of it, so it can make a roll call necessary even if this server
-// has only heard of it. It may have been abandoned, so it does not delay a roll call that is needed anyway.
-func (a *attendance) roll() (roll *roster.Roll, differing []messages.ServerID) {
-	rules, _ := a.m.members.Rules() // an invalid membership stops the server elsewhere, and without rules no roll call is needed
-	roll, differing = a.rollOf(rules)
-	if heard := a.m.members.proposal().Rule; heard != nil && !roll.Needed() {
-		return a.rollOf(append(rules, heard))
+// rollToAnswer is like roll. The servers that have acknowledged a proposed membership need a quorum of it, so a directory that is not
+// admitted also answers a roll call for one of which it has only heard. That membership may have been abandoned, so it neither delays a
+// roll call that is needed anyway, nor makes an admitted leader start one.
+func (a *attendance) rollToAnswer() (roll *roster.Roll, differing []messages.ServerID) {
+	id := &a.m.identity
+	roll, differing = a.roll()
+	heard := a.m.members.proposal().Rule
+	if heard == nil || roll.Needed() || roster.StandingOf(id.credentials(), id.known) == roster.Voting {
+		return roll, differing
 	}
-	return roll, differing
+	return a.roll(heard)
 }
 
-func (a *attendance) rollOf(rules []quorum.Rule) (roll *roster.Roll, differing []messages.ServerID) {
+// roll returns the present voters, including those of further rules. A server that lists other voters than this one is not among them, and
+// is returned in differing.
+func (a *attendance) roll(further ...quorum.Rule) (roll *roster.Roll, differing []messages.ServerID) {
 	m := a.m
-	current := m.members.Located()
+	current := a.m.members.Located()
+	rules, _ := m.members.Rules() // an invalid membership stops the server elsewhere, and without rules no roll call is needed
 	roll = &roster.Roll{
-		Roster: m.identity.known, Members: current, Rules: rules,
+		Roster: m.identity.known, Members: current, Rules: append(rules, further...),
 		Present: map[messages.ServerID]*messages.Credentials{m.config.Self: m.identity.credentials()},
 	}
 	for _, voter := range roll.Voters() {
@@ -116,7 +119,7 @@ func (a *attendance) callsRoll() bool {
 	if !id.known.Confirmed || m.following.active() || id.barred() || id.dataInDoubt() {
 		return false
 	}
-	roll, _ := a.roll()
+	roll, _ := a.rollToAnswer()
 	return slices.Contains(roll.Voters(), m.config.Self) && len(roll.Absent()) == 0 && roll.Needed() && roll.Obstacle() == ""
 }
 
@@ -158,7 +161,7 @@ func (a *attendance) answer(start *election.Start) {
 func (a *attendance) exclusion() *Exclusion {
 	m, e := a.m, &Exclusion{Kind: ExcludedNewDirectory}
 	isNew := fmt.Sprintf("the data directory of server %d is new to ensemble %v", m.config.Self, m.identity.known.Ensemble)
-	roll, differing := a.roll()
+	roll, differing := a.rollToAnswer()
 	absent := roll.Absent()
 	switch {
 	case m.status.State != messages.Looking || !roll.Needed() || (len(absent) == 0 && roll.Obstacle() == ""):
