@@ -205,11 +205,11 @@ func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.In
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
 // withAge adds an epoch for each second of a backup's age, so that a later rebuild from the same backup does not repeat the zxids of an
-// earlier one. The limits keep a wrong clock from using up the epochs.
+// earlier one. The limit keeps a wrong clock from using up the epochs.
 func withAge(zxid messages.Zxid, age time.Duration) messages.Zxid {
-	const maxAge, maxEpoch = 2 * 365 * 24 * time.Hour, 1 << 30
-	seconds := uint32(min(max(age, 0), maxAge) / time.Second)
-	return max(zxid, messages.MakeZxid(min(zxid.Epoch()+seconds, maxEpoch), 0))
+	const maxEpoch = 1 << 30
+	epoch := int64(zxid.Epoch()) + int64(max(age, 0)/time.Second)
+	return max(zxid, messages.MakeZxid(uint32(min(epoch, maxEpoch)), 0))
 }
 
 // restoreZxid returns the zxid for the restore of a backup's tree. The age is 0 for this ensemble's own backups.
