@@ -54,6 +54,7 @@ func TestInitRefusesInvalidSettings(t *testing.T) {
 		{"d --set tickTime=1000", 1, "cannot change d"},
 		{"--set backup.dir=/mnt/backups", 1, "--encrypt-backups"},
 		{"a --set backup.dir=s3://backups/troupe", 1, "--encrypt-backups"},
+		{"--set backup.dir=../../mnt/backups", 1, "--encrypt-backups"},
 		{"--unset tickTim", 1, "has that key"},
 		{"--set admin.serverPort=2281", 1, "its own port"},
 	} {
@@ -81,6 +82,17 @@ func TestInitSetEncryptsBackupsThatLeaveTheDataDisk(t *testing.T) {
 		if got := settingOf(files, "a", "backup.keyFile"); got != keyFile || (files["admin/backup.key"] != "") != (keyFile == "./backup.key") {
 			t.Errorf("%s: the key file is %q, want %q", commands, got, keyFile)
 		}
+	}
+}
+
+func TestInitEndsEncryptionOnlyOnRequest(t *testing.T) {
+	dir := cmdtest.MemoryDir(t)
+	provisionIn(t, dir, "init a --out DIR --backup-dir /mnt/backups --unset backup.keyFile", 2, "--encrypt-backups=false")
+	runCert(t, dir, "init a --backup-dir /mnt/backups")
+	provisionIn(t, dir, "init --out DIR --unset backup.keyFile", 1, "--encrypt-backups=false")
+	provisionIn(t, dir, "init --out DIR --set tickTime=1000 --encrypt-backups=false", 1, "--unset backup.keyFile")
+	if files := runCert(t, dir, "init --unset backup.keyFile --encrypt-backups=false"); settingOf(files, "a", "backup.keyFile") != "" {
+		t.Error("the key cannot be removed deliberately")
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 
@@ -25,17 +24,24 @@ const (
 	backupDirSetting = "backup.dir"
 )
 
-// leavesDataDisk reports whether backups in a directory may be stored apart from the data. Only a relative one is known to be next to it.
-func leavesDataDisk(dir string) bool { return bucket.IsURL(dir) || path.IsAbs(dir) }
+// leavesDataDisk reports whether backups in a directory may be stored apart from the data. Only a local one is known to be next to it.
+func leavesDataDisk(dir string) bool {
+	return bucket.IsURL(dir) || (dir != "" && !filepath.IsLocal(dir))
+}
 
-// checkEncryption refuses to move a host's backups off its data disk without a key, unless the user has chosen that.
+// checkEncryption refuses assignments that have left a host's backups off its data disk without a key, unless the user has chosen that.
 func (i *initCommand) checkEncryption(c *hostConfig, list []assignment) error {
-	dir := assigned(list, backupDirSetting)
-	if !leavesDataDisk(dir) || c.get(backupKeySetting) != "" || i.settingFlags.Changed("encrypt-backups") {
-		return nil
+	dir := c.get(backupDirSetting)
+	hasKey := c.get(backupKeySetting) != ""
+	declined := i.settingFlags.Changed("encrypt-backups") // the only valid value is false
+	switch {
+	case declined && hasKey:
+		return fmt.Errorf("the backups of %s are encrypted: to end that, also pass --unset %s", c.host, backupKeySetting)
+	case !declined && !hasKey && leavesDataDisk(dir) && (names(list, backupDirSetting) || names(list, backupKeySetting)):
+		return fmt.Errorf("without %s, anyone who can read %s could read all data: get a key with troupe init --encrypt-backups --out %s, "+
+			"or pass --encrypt-backups=false", backupKeySetting, text.Printable(dir), text.ShellWord(i.out))
 	}
-	return fmt.Errorf("anyone who can read %s could read all data: first run troupe init --encrypt-backups --out %s, or pass "+
-		"--encrypt-backups=false", text.Printable(dir), text.ShellWord(i.out))
+	return nil
 }
 
 func backupKeyPath(dir string) string { return filepath.Join(dir, adminDir, backupKeyFile) }

@@ -216,6 +216,9 @@ func (i *initCommand) create(cmd *cobra.Command, c hostChange) error {
 	if !i.settingFlags.Changed("encrypt-backups") && assigned(c.assignments, backupKeySetting) == "" {
 		s.EncryptBackups = leavesDataDisk(cmp.Or(assigned(c.assignments, backupDirSetting), s.BackupDir))
 	}
+	if s.EncryptBackups && names(c.assignments, backupKeySetting) {
+		return cmdline.Usagef("encryption sets %s: to set or remove that key yourself, pass --encrypt-backups=false", backupKeySetting)
+	}
 	s.Hosts, s.BootstrapExpect, s.Dir, s.RecordsIssued = hosts, len(hosts), admin, true
 	s.Aliases = c.aliases
 	s.adopt(c.assignments)

@@ -48,11 +48,16 @@ func parseAssignments(set, unset []string, hostsNamed bool) (list []assignment, 
 			return nil, fmt.Errorf("%s follows from the hosts: change them with --add, --remove or --replace", a.key)
 		case config.IsOwnKey(a.key) && !hostsNamed:
 			return nil, fmt.Errorf("%s describes one member: name the hosts of an existing ensemble that should get it", a.key)
-		case slices.ContainsFunc(list[:i], func(other assignment) bool { return other.key == a.key }):
+		case names(list[:i], a.key):
 			return nil, fmt.Errorf("--set and --unset name %s more than once", a.key)
 		}
 	}
 	return list, nil
+}
+
+// names reports whether the assignments set or remove a key.
+func names(list []assignment, key string) bool {
+	return slices.ContainsFunc(list, func(a assignment) bool { return a.key == key })
 }
 
 // assigned returns the value that the assignments give a key, or "".
