@@ -14,10 +14,10 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// TestConsoleReportsShutdownsAndTheLostQuorum checks that a page names the missing quorum instead of waiting for its session.
+// TestConsoleReportsShutdownsAndTheLostQuorum checks that a page names the missing quorum instead of waiting for its session. It does not
+// run in parallel, because a retry cannot extend the time that a member has for announcing its shutdown.
 func TestConsoleReportsShutdownsAndTheLostQuorum(t *testing.T) {
 	slowtest.Mark(t)
-	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	last, stopping := e.Leader(), e.Follower()
 	const announceTimeout = 500 * time.Millisecond // after which a member stops without having announced it
