@@ -98,6 +98,9 @@ func (s *service) serve(call *feature.Call, q followRequest, send func(...Event)
 		}
 		over = q.For > 0 && time.Since(began) >= q.For
 		events = c.round(ctx)
+		if ctx.Err() != nil { // an interrupted round reports healthy members as missing
+			return nil
+		}
 	}
 	if len(c.waiting) > 0 {
 		events = append(events, c.round(ctx)...)
