@@ -45,6 +45,39 @@ func TestEndOfAShareNamesTheGuestsLocks(t *testing.T) {
 	}
 }
 
+func TestSharesEndWithTheirUser(t *testing.T) {
+	t.Parallel()
+	k := newPolicyKit(t)
+	root := k.sharedSubtree(false)
+	password, err := users.NewPassword("guest", "secret")
+	k.must(err)
+	add := users.Change{Action: "add", Name: "guest", Password: password}
+	want := func(when string, shared bool) {
+		t.Helper()
+		_, _, err := k.clients["guest"].Get(t.Context(), root)
+		if (err == nil) != shared {
+			t.Errorf("%s: the guest's read returned %v", when, err)
+		}
+		_, _, err = k.clients["reader"].Get(t.Context(), root)
+		k.must(err)
+	}
+	k.post("admin", "/users", k.json(add))
+	want("after a repeated add", true)
+	shares, _, err := k.store.Get(t.Context(), messages.SubtreesPath)
+	k.must(err)
+
+	report := k.post("admin", "/users", k.json(users.Change{Action: "remove", Name: "guest"}))
+	if !strings.Contains(report, root+" is no longer shared with guest") || strings.Contains(report, `"guest":`) {
+		t.Errorf("the removal did not end the share: %s", report)
+	}
+	_, err = k.store.Set(t.Context(), messages.SubtreesPath, shares, -1) // as after a removal through a member of 0.7
+	k.must(err)
+	k.post("admin", "/users", k.json(add))
+	k.clients["guest"], err = k.member.Server().Env().Connect(t.Context(), "127.0.0.1", []messages.Identity{{Scheme: "sasl", ID: "guest"}})
+	k.must(err)
+	want("after adding the name again", false)
+}
+
 func TestOwnersAndGuestsSeeTheMetricsOfTheirSubtree(t *testing.T) {
 	t.Parallel()
 	k := newPolicyKit(t)

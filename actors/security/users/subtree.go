@@ -12,7 +12,7 @@ import (
 type Subtrees map[string]Subtree
 
 // Subtree records that a user owns a node and its descendants. Like an ACL, it refers to the user by name and outlives it, so the subtree
-// stays private while its user is removed and added again.
+// stays private while its user is removed and added again. A share ends with its user.
 type Subtree struct {
 	User       string `json:"user"`
 	Quota      bool   `json:"quota,omitempty"`      // a quota was set together with the record, and is removed with it

@@ -76,7 +76,20 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 			return nil, err
 		}
 	}
-	if err := s.write(ctx, address, change.Apply); err != nil {
+	err = s.write(ctx, address, func(current *users.Table) (*users.Table, error) {
+		next, err := change.Apply(current)
+		if err != nil {
+			return nil, refusal{err}
+		}
+		if _, exists := current.Find(change.Name); exists && change.Action != "remove" {
+			return next, nil
+		}
+		// The shares end first, so that an interrupted command can be repeated. A new user can have shares if 0.7 has removed its predecessor.
+		ended, err := s.endShares(ctx, address, change.Name)
+		warnings = append(warnings, ended...)
+		return next, err
+	})
+	if err != nil {
 		return nil, err
 	}
 	for _, a := range s.applyAll(ctx, s.env.View().LastZxid()) {
@@ -133,7 +146,7 @@ func (s *store) write(ctx context.Context, address string, edit func(*users.Tabl
 
 func encode(t *users.Table, err error) ([]byte, error) {
 	if err != nil {
-		return nil, refusal{err}
+		return nil, err
 	}
 	text, err := t.Encode()
 	if len(text) > maxTableBytes {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/feature/clients"
@@ -16,6 +17,27 @@ const (
 	sessionsPerQuery = 1000 // the maximum of clients.Query.Limit
 	maxNamedSessions = 100  // for each subtree
 )
+
+// endShares removes all shares of a user, and returns a warning for each. This server must be in sync.
+func (s *store) endShares(ctx context.Context, address, name string) (warnings []string, err error) {
+	all, _ := s.subtrees() // an invalid list grants nothing
+	for _, root := range slices.Sorted(maps.Keys(all)) {
+		if all[root].User != name && all[root].Perms(name) != 0 {
+			warnings = append(warnings, root+" is no longer shared with "+name)
+		}
+	}
+	if len(warnings) == 0 {
+		return nil, nil
+	}
+	return warnings, s.editSubtrees(ctx, address, func(all users.Subtrees) error {
+		for _, subtree := range all {
+			if subtree.Shares != nil {
+				delete(*subtree.Shares, name)
+			}
+		}
+		return nil
+	})
+}
 
 // warnOfLocks names the sessions of the guests whose permission to delete the change has ended, if they still own nodes in the subtree.
 func (j *subtreeJob) warnOfLocks(ctx context.Context) {
