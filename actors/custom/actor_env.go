@@ -57,6 +57,9 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 	a.runner, r.life = r, a.beginSessions(self)
 	a.core.start(a.env.Clock.MonoUs())
 	env := a.customEnv(r)
+	if a.stage.decoder != nil {
+		defer a.offerPlain(r)
+	}
 	if a.stage.Actor != nil {
 		a.startActor(env)
 		a.publish()

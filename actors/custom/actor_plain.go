@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -28,6 +29,31 @@ func (e *Env) Plain(path string, stored []byte) (data []byte, err error) {
 		return nil, err
 	}
 	return e.decode(e.decoders, path, stored)
+}
+
+// PlainValue is low-level server plumbing. It is Env.Plain for the server's routes, and requires that the codec with the given id runs.
+func PlainValue(rt *engine.Runtime, id, path string, stored []byte) ([]byte, error) {
+	b := BoardOf(rt)
+	b.mu.Lock()
+	all := slices.Clone(b.order)
+	b.mu.Unlock()
+	for _, stats := range all {
+		if env := stats.plain.Load(); env != nil && stats.ID == id+decoderSuffix {
+			return contained(env.Plain, path, stored)
+		}
+	}
+	return nil, fmt.Errorf("cannot decode %s, because stage %s is not running: see `troupe status`", path, id)
+}
+
+// offerPlain gives PlainValue its own Env, so that it never delays replies. The Env refers to the tree, so it ends with the instance.
+func (a *wrapperActor) offerPlain(r *runner) {
+	env := a.customEnv(r)
+	exited := r.exited
+	env.stats.plain.Store(env)
+	r.exited = func() {
+		env.stats.plain.CompareAndSwap(env, nil)
+		exited()
+	}
 }
 
 func (e *Env) decode(decoders []*plainDecoder, path string, stored []byte) (data []byte, err error) {

@@ -36,8 +36,8 @@ type Codec struct {
 	// Validate checks the settings when the server starts; see Spec. It may be nil.
 	Validate func(Settings) error
 	// New returns the two directions. It is called for each instance, and again after a failure. Each stage that
-	// calls Env.Plain, such as schema, has a further instance, which stops and fails with that stage. Instances run concurrently, so state
-	// that they share needs a lock.
+	// calls Env.Plain, such as schema, has a further instance, which stops and fails with that stage. The history has one too. Instances
+	// run concurrently, so state that they share needs a lock.
 	//
 	// An instance first decodes a few stored values. While that fails, it encodes nothing, and the server counts as lacking the codec. Let
 	// decode return an error for a value that was written with another key, as an authenticated cipher does.

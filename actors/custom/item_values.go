@@ -51,7 +51,7 @@ func (i *Item) Values() []Value {
 //
 // The whole reply may grow to 64 MiB. A Stat without a value, as from exists, keeps the stored length, and so do du, find and Keeper's
 // checkStat. Every read in a session passes the stage, including those of the shell and the console. The console's lists of changes and
-// locks omit such values. Consumers, the change feed, the history, backups and Env have the stored form.
+// locks omit such values. Consumers, the change feed, the history, backups and Env have the stored form; the history undoes only a Codec.
 func (i *Item) ReplaceValue(index int, data []byte) {
 	i.needValues("ReplaceValue")
 	i.replace(index, data)

@@ -47,7 +47,8 @@ type Stats struct {
 	consumer   *ConsumerStatus // nil unless the stage is a Consumer
 	processing atomic.Bool     // a call of the Consumer is running, possibly from an earlier pipeline
 
-	undecodable atomic.Bool // see codecCheck
+	undecodable atomic.Bool         // see codecCheck
+	plain       atomic.Pointer[Env] // see PlainValue; nil unless the stage is a running decoder
 
 	skip atomic.Pointer[func(to messages.Zxid, done func(error))] // see SkipBatch; nil until the Consumer has run
 }

@@ -48,8 +48,9 @@ type Change struct {
 	// or "unknown" if it was one of the two.
 	Swept string `json:"swept,omitempty"`
 
-	owner messages.Owner // of a created node
-	slot  uint32         // in a snapshot, while Path is still empty
+	owner  messages.Owner // of a created node
+	slot   uint32         // in a snapshot, while Path is still empty
+	stored *[]byte        // the data, until Query.Decode has been applied
 }
 
 // Changes is the history of a node or subtree.
@@ -73,7 +74,11 @@ type Query struct {
 	Limit   int           // maximum number of changes; the newest are kept
 	SinceMs int64         // only changes made at or after this time, in Unix milliseconds
 	Since   messages.Zxid // only changes with this zxid or a later one
+	Decode  Decode
 }
+
+// Decode returns the form in which a stored value is shown. A nil Decode shows values as they are stored.
+type Decode func(path string, stored []byte) []byte
 
 // MostChanges is the maximum value of Query.Limit.
 const MostChanges = 10_000
@@ -111,8 +116,10 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 		existedBefore := !q.Below && l.began && !l.complete
 		more, uncertain = true, !createdBefore && !existedBefore
 	}
+	l.found = l.found[:min(len(l.found), q.Limit)]
+	l.decodeFound()
 	return &Changes{
-		Path: q.Path, Changes: l.explainSweeps(l.found[:min(len(l.found), q.Limit)]), More: more, Uncertain: uncertain,
+		Path: q.Path, Changes: l.explainSweeps(l.found), More: more, Uncertain: uncertain,
 		Reach: cmp.Or(l.first, s.Upto).String(), ReachMs: l.firstMs, Notes: l.notes,
 	}, nil
 }
@@ -131,6 +138,7 @@ type lister struct {
 	notes    []string
 	newest   messages.Zxid // zxid of the newest data change
 	exists   bool          // whether the node exists, as far as is known
+	held     int           // bytes copied since the last decodeFound
 
 	sweepable map[string]messages.Owner // the containers and TTL nodes that were created since the last gap
 }
@@ -246,7 +254,14 @@ func (l *lister) add(c Change, data []byte) {
 		return
 	}
 	c.complete(data)
+	if l.Decode != nil && (c.Change == Created || c.Change == Changed) {
+		c.stored = new(bytes.Clone(data))
+		l.held += len(data)
+	}
 	l.found = append(l.found, c)
+	if l.held > maxHeldBytes {
+		l.decodeFound()
+	}
 	if len(l.found) < 2*l.Limit {
 		return
 	}
@@ -255,6 +270,20 @@ func (l *lister) add(c Change, data []byte) {
 		slices.SortStableFunc(l.found, func(a, b Change) int { return cmp.Compare(a.Zxid, b.Zxid) })
 		l.found = append(l.found[:0], l.found[len(l.found)-l.Limit:]...)
 		l.more = true
+	}
+}
+
+// maxHeldBytes limits the values whose decoding is postponed. A codec may be slow, and most changes drop out of the list again.
+const maxHeldBytes = 16 << 20
+
+// decodeFound decodes the values of the changes whose path is known.
+func (l *lister) decodeFound() {
+	l.held = 0
+	for i := range l.found {
+		if c := &l.found[i]; c.stored != nil && c.Path != "" && l.ctx.Err() == nil {
+			c.complete(l.Decode(c.Path, messages.WithoutSecrets(c.Path, *c.stored)))
+			c.stored = nil
+		}
 	}
 }
 

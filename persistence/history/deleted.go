@@ -40,7 +40,7 @@ type Listing struct {
 }
 
 // List returns up to limit nodes, after skipping some.
-func (s *Subtree) List(skip, limit int) *Listing {
+func (s *Subtree) List(skip, limit int, decode Decode) *Listing {
 	l := &Listing{Path: s.Path, Zxid: s.At.String(), TimeMs: s.TimeMs, Nodes: []Change{}, Notes: s.Notes}
 	if s.Session != 0 {
 		l.Session = s.Session.String()
@@ -50,7 +50,11 @@ func (s *Subtree) List(skip, limit int) *Listing {
 		if l.Total >= skip && len(l.Nodes) < limit {
 			stat := n.Stat()
 			c := Change{Zxid: max(stat.Mzxid, s.intact), TimeMs: stat.Mtime, Path: path, Change: Deleted, Version: stat.Version}
-			c.complete(messages.WithoutSecrets(path, n.Data()))
+			data := messages.WithoutSecrets(path, n.Data())
+			if decode != nil {
+				data = decode(path, data)
+			}
+			c.complete(data)
 			l.Nodes = append(l.Nodes, c)
 		}
 		l.Total++

@@ -230,13 +230,13 @@ func TestListedNodesHaveTheirValues(t *testing.T) {
 	found, err := history.Find(t.Context(), k.source(), "/app", 0)
 	disktest.Must(t, err)
 	var values []string
-	for _, n := range found.List(1, 5).Nodes {
+	for _, n := range found.List(1, 5, nil).Nodes {
 		data, err := history.Value(t.Context(), k.source(), n.Path, n.Zxid)
 		disktest.Must(t, err)
 		values = append(values, string(data))
 	}
 	k.expect("values", values, "/app/a", "late")
-	if l := found.List(0, 1); len(l.Nodes) != 1 || l.Total != 3 {
+	if l := found.List(0, 1, nil); len(l.Nodes) != 1 || l.Total != 3 {
 		t.Errorf("the first page is %+v", l)
 	}
 }

@@ -188,7 +188,7 @@
         since: start at this zxid
         since_ms: start at this time (Unix milliseconds, or with a zone)
     GET /history/value:
-      help: The raw data that a node had immediately after a transaction.
+      help: The value that a node had immediately after a transaction.
       parameters: {path: the node (required), zxid: the transaction (required)}
     GET /history/deleted:
       help: Up to 1,000 nodes of a deleted subtree.

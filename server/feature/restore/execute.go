@@ -128,6 +128,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	go func() { compared <- compare(view.Tree, restored, choice.origin) }()
 	if q.DryRun {
 		changes := <-compared
+		s.decodeDetails(ctx, changes.Details, restored)
 		emit(&Report{Changes: &changes})
 		return nil, nil
 	}

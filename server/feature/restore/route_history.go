@@ -43,7 +43,7 @@ type HistoryRequest struct {
 	Since     messages.Zxid `param:"since" empty:""`
 }
 
-// getValue returns the raw data that a node had immediately after a transaction.
+// getValue returns the value that a node had immediately after a transaction, as clients read it.
 var getValue = adminport.Endpoint[valueRequest, adminport.None]{Pattern: "GET /history/value", JSONErrors: true}
 
 type valueRequest struct {
@@ -103,6 +103,7 @@ func (s *Service) history(c *feature.Call, q HistoryRequest) (*history.Changes, 
 	if err != nil {
 		return nil, err
 	}
+	query.Decode = s.shownValues()
 	found, err := history.Read(c.Context(), from, query)
 	if err == nil {
 		s.nameUsers(c.Context(), found)
@@ -125,11 +126,16 @@ func (s *Service) value(c *feature.Call, q valueRequest) error {
 	if errors.Is(err, history.ErrNoValue) {
 		return feature.Fail(http.StatusNotFound, err)
 	}
-	if err == nil {
-		feature.SetContentType(c.Writer, "application/octet-stream")
-		_, _ = c.Writer.Write(data)
+	if err != nil {
+		return err
 	}
-	return err
+	data, err = s.plain(s.codecs(), q.Path, data)
+	if err != nil { // the caller may write the value back, which would encode the stored form again
+		return feature.Fail(http.StatusConflict, err)
+	}
+	feature.SetContentType(c.Writer, "application/octet-stream")
+	_, _ = c.Writer.Write(data)
+	return nil
 }
 
 func (s *Service) deleted(c *feature.Call, q deletedRequest) (*history.Listing, error) {
@@ -144,7 +150,7 @@ func (s *Service) deleted(c *feature.Call, q deletedRequest) (*history.Listing, 
 	if err != nil {
 		return nil, err
 	}
-	return found.List(q.Skip, deletedPageSize), nil
+	return found.List(q.Skip, deletedPageSize, s.shownValues()), nil
 }
 
 // findSubtree is like history.Find. Unless shown is 0, it is the zxid of the deletion that the user has seen, and a later one is an error.

@@ -184,6 +184,7 @@ func (s *Service) replaceSubtree(c *feature.Call, q SubtreeRequest, send func(..
 	out.Error = s.putBack(c, "restoreSubtree", q.DryRun, func(t Target, due func() bool) (err error) {
 		if q.DryRun {
 			out.Difference, err = Compare(c.Context(), t, q.Path, then)
+			s.decodeDetails(c.Context(), out.Difference.Details, then)
 			return err
 		}
 		out.Difference, err = RestoreSubtree(c.Context(), t, q.Path, then, func(d Difference) {

@@ -145,8 +145,6 @@ func TestRoutesThatReturnValues(t *testing.T) {
 	}
 
 	v.shows("a stage at AfterCommit", servertest.Receive(t, "the commit", commits), storedValue)
-	v.shows("history", v.request("GET", "/history?path=/app/a", ""), storedValue)
-	v.shows("history --value", v.request("GET", "/history/value?path=/app/a&zxid="+v.zxid.String(), ""), storedValue)
 	done := errors.New("enough")
 	feed := client.FeedOptions{Servers: []string{v.AdminAddress()}, Path: "/app/a", Resume: true}
 	if err := client.Feed(ctx, feed, func(event *client.FeedEvent) error {
@@ -164,6 +162,35 @@ func TestRoutesThatReturnValues(t *testing.T) {
 		v.shows("audit log", string(text), "")
 		return err == nil && bytes.Contains(text, []byte("/app/a"))
 	})
+}
+
+func TestPastValuesAreDecoded(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	ctx := servertest.Context(t)
+	v := startValueRoutes(t)
+	backup := v.request("GET", "/backup", "")
+	previews := func(change string) {
+		for _, route := range []string{"/restore/subtree?path=/app&dry_run=true", "/restore?dry_run=true"} {
+			v.shows(route+" "+change, v.request("POST", route, backup), plainValue)
+		}
+	}
+	_, err := v.c.Set(ctx, "/app/a", []byte("other"), -1)
+	v.must(err)
+	previews("that changes a node")
+	_, err = v.c.Set(ctx, "/app/a", []byte(plainValue), -1)
+	v.must(err)
+	v.must(v.c.Delete(ctx, "/app/a", -1))
+	previews("that adds a node")
+	for _, route := range []string{
+		"/history?path=/app/a", "/history?path=/&all", "/history/value?path=/app/a&zxid=" + v.zxid.String(), "/history/deleted?path=/app/a",
+	} {
+		v.shows(route, v.request("GET", route, ""), plainValue)
+		v.shows(route+" without the admin role", v.HTTP("GET", route, "", "X-Forwarded-For", "192.0.2.1").Body, "")
+	}
+	backup = v.request("GET", "/backup", "")
+	createWithACL(t, v.c, "/app/b", plainValue)
+	previews("that deletes a node")
 }
 
 // nextChange sets /app/a in the console's editor, and returns what the console's list of changes shows.
