@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/messages/jute/jutetest"
 )
 
 const testClientMemory = 256 << 10
@@ -138,6 +139,59 @@ func TestAcceptedWatchesCanBeRestored(t *testing.T) {
 	}
 }
 
+// restorePart sends one request of a restore as the Java client does, which takes the zxid of each reply as the last that it has seen.
+func (c *client) restorePart(seen messages.Zxid, from, to int) {
+	q := noWatches(seen)
+	for i := from; i < to; i++ {
+		q.Exist = append(q.Exist, longPath(i))
+	}
+	c.peer.Send(jutetest.Request(messages.XidSetWatches, messages.OpSetWatches, q.Append(nil, messages.OpSetWatches)))
+	c.p.settle()
+	if frame := c.peer.Receive(); len(frame) > 0 {
+		d := jute.NewDecoder(frame[4:])
+		c.Zxid = jute.DecodeReplyHeader(&d).Zxid
+	}
+}
+
+// The next restore reports only the changes after the client's zxid, also for the watches that the closed connection has not restored.
+func TestClosingAConnectionDuringItsRestoreSkipsNoChange(t *testing.T) {
+	for name, parts := range map[string][]int{"first part": {60}, "second part": {10, 128}, "third part": {1, 70, 128}} {
+		t.Run(name, func(t *testing.T) {
+			p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.MaxWatches = 100 * len(parts) }})
+			c := p.connect(nil)
+			c.mustCreate("/seen")
+			seen := c.Zxid
+			p.connect(nil).mustCreate("/changed")
+			c = p.connect(c)
+			for i, n := range parts {
+				c.restorePart(seen, 1000*i, 1000*i+n)
+				if c.peer.Closed() != (i == len(parts)-1) {
+					t.Fatalf("closed after part %d: %t", i+1, c.peer.Closed())
+				}
+			}
+			if c.Zxid != seen {
+				t.Errorf("the client has advanced from %v to %v", seen, c.Zxid)
+			}
+		})
+	}
+}
+
+func TestConnectionIsNotClosedForAnotherAfterItsFirstPart(t *testing.T) {
+	p, _ := newMemoryPipeline(t)
+	first := p.connect(nil)
+	first.mustCreate("/seen")
+	seen := first.Zxid
+	first = p.connect(first)
+	first.restorePart(seen, 0, 60)
+	for i := 1; i < 10; i++ {
+		c := p.connect(nil)
+		c.restoreWatches(1000*i, 1000*i+50)
+	}
+	if first.peer.Closed() {
+		t.Error("the connection was closed, although the reply to its first part has advanced the client")
+	}
+}
+
 // Clients take the zxid of any reply as the last that they have seen, and use it to reject a server that is behind.
 func TestLargeRestoreOfWatchesDoesNotLowerTheZxid(t *testing.T) {
 	p, _ := newMemoryPipeline(t)
@@ -151,6 +205,10 @@ func TestLargeRestoreOfWatchesDoesNotLowerTheZxid(t *testing.T) {
 	newest := c.Zxid
 	if f := c.call(messages.OpSetWatches, part.Append(nil, messages.OpSetWatches)); f.zxid != newest {
 		t.Errorf("got %v at %v, want %v", f, f.zxid, newest)
+	}
+	c.restorePart(part.RelativeZxid, 0, 128)
+	if c.Zxid != newest {
+		t.Errorf("the client has returned from %v to %v", newest, c.Zxid)
 	}
 }
 

@@ -19,6 +19,10 @@ const (
 	watchLists
 )
 
+// The Java client restores many watches in parts: first the remainder, then parts of about 128 KiB. A request of at least restorePartBytes
+// may therefore be followed by another.
+const restorePartBytes = 64 << 10
+
 // pathList is a validated list of paths in a request. After a failover all clients restore their watches at once, so the paths are used
 // in place instead of being copied.
 type pathList struct {
@@ -67,16 +71,38 @@ func (ws *watchSet) setWatches(c *connState, r *messages.Request, d *jute.Decode
 	}
 	ws.replies.spend(c, len(r.Body))
 	// A client that has reconnected has seen a zxid. Troupe's client also uses this request for new watches, and checks the result.
-	if seen != 0 || r.Xid == messages.XidSetWatches {
-		defer ws.limitRestoredWatches(c)
-	} else if !ws.mayWatch(c, r, total) {
+	restores := seen != 0 || r.Xid == messages.XidSetWatches
+	if !restores && !ws.mayWatch(c, r, total) {
 		return
 	}
+	valid := ws.restoreLists(c, lists, seen)
+	c.advanced = false
+	if restores {
+		ws.limitRestoredWatches(c)
+	}
+	if !valid {
+		ws.replies.fail(c, r, messages.ErrMarshalling)
+		return
+	}
+	// The client takes the reply's zxid as seen. If the connection ends before the last part, the next restore must still report the changes
+	// since `seen`. After any other reply, a lower zxid would let the client reconnect to a server that is behind. Libraries that use an
+	// ordinary xid may have received such a reply from DirectReads.
+	zxid := ws.tree.LastZxid()
+	if r.Xid == messages.XidSetWatches && seen > 0 && !c.replied {
+		c.advanced = len(r.Body) < restorePartBytes && !c.closed
+		if !c.advanced {
+			zxid = min(zxid, messages.Zxid(seen))
+		}
+	}
+	ws.replies.header(c, r, zxid, messages.ErrOK)
+}
+
+// restoreLists restores the watches of all lists. It returns false at a null list; as in ZooKeeper, the lists before that one count.
+func (ws *watchSet) restoreLists(c *connState, lists []pathList, seen int64) bool {
 	for kind := range lists {
 		switch l := &lists[kind]; {
-		case l.null: // as in ZooKeeper, where the lists before a null one count
-			ws.replies.fail(c, r, messages.ErrMarshalling)
-			return
+		case l.null:
+			return false
 		case kind < persistentWatches:
 			ws.restoreOneShots(c, kind, l, seen)
 		default:
@@ -85,7 +111,7 @@ func (ws *watchSet) setWatches(c *connState, r *messages.Request, d *jute.Decode
 			}
 		}
 	}
-	ws.replies.header(c, r, ws.tree.LastZxid(), messages.ErrOK)
+	return true
 }
 
 // restoreOneShots sets each watch of a list, or fires it if its node has changed since the zxid `seen`.

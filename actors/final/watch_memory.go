@@ -73,7 +73,8 @@ func (ws *watchSet) limitRestoredWatches(c *connState) {
 func (ws *watchSet) evictWatcher(conn messages.ConnID, setting string) {
 	if c := ws.conns.byID[conn]; c != nil && !c.closed {
 		c.closed = true
-		ws.replies.send(messages.SlotConn, &messages.CloseConn{Conn: conn, Why: messages.EndLimit, Reason: "restored watches exceed " + setting})
+		m := &messages.CloseConn{Conn: conn, Why: messages.EndLimit, Reason: "restored watches exceed " + setting}
+		ws.replies.after = ws.replies.after.To(messages.SlotConn, m) // the client needs the zxid of the last reply
 		if ws.evicting != nil {
 			ws.evicting(conn, setting)
 		}
@@ -81,10 +82,14 @@ func (ws *watchSet) evictWatcher(conn messages.ConnID, setting string) {
 	ws.table.RemoveConn(conn)
 }
 
-// largestWatcher returns the connection whose watches take the most memory, or 0 if there are no watches.
+// largestWatcher returns the connection whose watches take the most memory, or 0 if there is none. It skips a connection whose client
+// would miss events if it were closed before its next part.
 func (ws *watchSet) largestWatcher() (largest messages.ConnID) {
 	var most int64
 	ws.table.EachConn(func(conn messages.ConnID, _ int) {
+		if c := ws.conns.byID[conn]; c != nil && c.advanced && !c.replied {
+			return
+		}
 		if _, bytes := ws.table.ConnMemory(conn); bytes > most || (bytes == most && conn > largest) {
 			largest, most = conn, bytes
 		}
