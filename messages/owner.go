@@ -1,5 +1,7 @@
 package messages
 
+import "fmt"
+
 // Owner is the stored form of a node's owner: 0, a session id, or a marker for a container or a TTL node.
 // Clients never see the markers.
 type Owner uint64
@@ -40,4 +42,13 @@ func (o Owner) Session() SessionID {
 		return SessionID(o)
 	}
 	return 0
+}
+
+// CheckImportedSession returns an error if the id of a ZooKeeper session would be mistaken for a TTL as the owner of a node.
+func CheckImportedSession(id SessionID) error {
+	if SessionOwner(id)&ttlTop != ttlMarker {
+		return nil
+	}
+	return fmt.Errorf("session %v is from a ZooKeeper server with id 255, so its ephemeral nodes would never expire: "+
+		"give that server another id in ZooKeeper, and restart its clients", id)
 }

@@ -246,6 +246,11 @@ func (o *Observer) configured(text string) {
 	if m, ok := members.Member(o.self); ok && m.Role == messages.Participant {
 		o.stop("server.%d is a ZooKeeper server at %v: followZookeeperId must not be the id of any ZooKeeper server", o.self, m.Addresses[0])
 	}
+	// The first session of that server would stop this one, possibly after clients have moved here.
+	if m, ok := members.Member(messages.MaxServerID); ok && m.Role == messages.Participant {
+		o.stop("the ZooKeeper server at %v has the id 255, so its clients' ephemeral nodes would never expire: give it another id",
+			m.Addresses[0])
+	}
 }
 
 func (o *Observer) ack() { o.send(Packet{Type: PacketAck, Zxid: messages.MakeZxid(o.epoch, 0)}) }

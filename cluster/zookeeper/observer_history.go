@@ -34,6 +34,10 @@ func (o *Observer) transaction(t *txn.Txn) {
 		}
 		return
 	}
+	if err := messages.CheckImportedSession(t.Header.Session); err != nil {
+		o.stop("%v; then restart this server with an empty data directory", err)
+		return
+	}
 	if o.sync.step != syncWaiting && zxid.Epoch() > o.last.Epoch() {
 		o.newEpoch(zxid.Epoch())
 	}

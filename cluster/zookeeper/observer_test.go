@@ -449,6 +449,26 @@ func TestWrongHistory(t *testing.T) {
 			t.Errorf("%+v", s.last)
 		}
 	})
+	t.Run("a session of server 255", func(t *testing.T) {
+		s := newScript(t, Options{})
+		s.lead(1, opened(zx(1, 1)))
+		session := opened(zx(1, 2))
+		session.Header.Session = -0xfe5ffffffff000
+		s.commit(session)
+		if s.last.Status.Phase != PhaseStopped || s.last.Status.Zxid != zx(1, 1) || !strings.Contains(s.last.End, "id 255") {
+			t.Errorf("%+v", s.last)
+		}
+	})
+	t.Run("a voter with id 255", func(t *testing.T) {
+		s := newScript(t, Options{})
+		s.lead(1, opened(zx(1, 1)))
+		change := created(zx(1, 2), 0)
+		change.Body = &messages.SetDataTxn{Path: messages.ConfigPath, Data: []byte("server.255=zk:2888:3888:participant")}
+		s.commit(change)
+		if s.last.Status.Phase != PhaseStopped || !strings.Contains(s.last.End, "id 255") {
+			t.Errorf("%+v", s.last)
+		}
+	})
 	t.Run("a snapshot while clients are served", func(t *testing.T) {
 		s := newScript(t, Options{})
 		s.lead(1, opened(zx(1, 1)))

@@ -50,11 +50,14 @@ func (l *FuzzyLoader) settleOwners(zxid messages.Zxid) error {
 			}
 		}
 	}
+	for _, s := range t.Sessions() {
+		if err := messages.CheckImportedSession(s.Session); err != nil {
+			return fmt.Errorf("%w: %w", ErrRecord, err)
+		}
+	}
 	for i := t.sweepable.first; i != none; i = t.extras.at(i).next {
-		x := t.extras.at(i)
-		if _, ok := t.sessions.byID[messages.SessionID(x.owner)]; ok {
-			return fmt.Errorf("%w: %s belongs to session %v from a server with id 255, and such session ids cannot be distinguished from a TTL; "+
-				"first close that session or give that server another id", ErrRecord, t.path(x.slot), messages.SessionID(x.owner))
+		if x := t.extras.at(i); x.owner.TTL() > messages.MaxTTL { // the owner is a session that has ended
+			return fmt.Errorf("%w: %s: %w", ErrRecord, t.path(x.slot), messages.CheckImportedSession(messages.SessionID(x.owner)))
 		}
 	}
 	return nil

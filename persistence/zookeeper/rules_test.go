@@ -182,13 +182,14 @@ func TestEpochs(t *testing.T) {
 
 // TestOwners checks that a node's owner determines whether the node exists after startup.
 func TestOwners(t *testing.T) {
-	const living, dead, of255 = 0x100000000000007, 0x100000000000008, -0xfffffffffff000 // the last is ff00000000001000
+	const living, dead, of255 = 0x100000000000007, 0x100000000000008, -0xfe5ffffffff000 // the last is ff01a00000001000
+	other := messages.SessionID(living + 2)
 	build := func(old353 bool, owner int64) (*tree.Tree, error) {
 		b := NewBuilder()
 		b.old353 = old353
 		for _, x := range []txn.Txn{
 			{Header: messages.TxnHeader{Zxid: 1, Session: living}, Body: &messages.CreateSessionTxn{Timeout: 5}},
-			{Header: messages.TxnHeader{Zxid: 2, Session: of255}, Body: &messages.CreateSessionTxn{Timeout: 5}},
+			{Header: messages.TxnHeader{Zxid: 2, Session: other}, Body: &messages.CreateSessionTxn{Timeout: 5}},
 			{Header: messages.TxnHeader{Zxid: 3}, Body: &messages.CreateTxn{Path: "/x", Owner: b.owner(uint64(owner)), ParentCreates: 1}},
 		} {
 			if err := b.Apply(&x); err != nil {
@@ -223,8 +224,12 @@ func TestOwners(t *testing.T) {
 			t.Errorf("%s: the node is there: %v, the root's pzxid is %v", c.name, ok, root.Pzxid())
 		}
 	}
-	const want = "/x belongs to session 0xff00000000001000 from a server with id 255"
+	const want = "session 0xff01a00000001000 is from a ZooKeeper server with id 255"
 	if _, err := build(false, of255); err == nil || !strings.Contains(err.Error(), want) {
-		t.Error(err)
+		t.Errorf("the node of a session that has ended: %v", err)
+	}
+	other = of255
+	if _, err := build(false, 0); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("a session that has no ephemeral node yet: %v", err)
 	}
 }
