@@ -78,6 +78,16 @@ func (t *Tree) Sessions() []messages.SessionInfo {
 	return out
 }
 
+// LongestSessionTimeout returns the longest timeout of the open sessions in milliseconds, or 0 if there are none.
+func (t *Tree) LongestSessionTimeout() (ms int32) {
+	for i := range t.sessions.records {
+		if r := &t.sessions.records[i]; r.id != 0 {
+			ms = max(ms, r.timeout)
+		}
+	}
+	return ms
+}
+
 // SessionsWithSuffix returns the open sessions whose passwords end with suffix, sorted by id.
 func (t *Tree) SessionsWithSuffix(suffix []byte) (ids []messages.SessionID) {
 	for i := range t.sessions.records {

@@ -68,6 +68,8 @@ type State struct {
 	Ended Zxid `json:"ended"`
 	// AboveQuota describes a subtree that exceeds its hard quota, while the member follows ZooKeeper and enforceQuota is unset.
 	AboveQuota string `json:"above_quota,omitempty"`
+	// LongestSessionMs is the longest timeout of any session, while the member follows ZooKeeper.
+	LongestSessionMs int64 `json:"longest_session_timeout_ms,omitempty"`
 
 	// These settings must match ZooKeeper's.
 	TickMs       int64 `json:"tick_ms"`

@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/feature"
 	"github.com/troupekeeper/troupe/server/members"
@@ -63,6 +64,8 @@ type Options struct {
 	// AboveQuota describes a subtree that exceeds its hard quota, or returns "". It is nil if enforceQuota is set. A server that is not
 	// serving reads its disk only if the argument, its last zxid, is not 0.
 	AboveQuota func(stored messages.Zxid) string
+	// LongestSession returns the longest timeout of any session in milliseconds, or 0 if this server is not serving. It may be nil.
+	LongestSession func() int64
 	// SyncLimit is the ensemble's syncLimit, in ticks.
 	SyncLimit int
 	Log       zerolog.Logger
@@ -88,6 +91,12 @@ func optionsOf(env *feature.Env, takeOver func(zookeeper.TakeOver)) Options {
 				return err
 			}
 			return errors.Join(c.Sync(ctx, "/"), c.Close())
+		},
+		LongestSession: func() (ms int64) {
+			if view := env.View(); view != nil {
+				view.Tree.Read(func(t *tree.Tree) { ms = int64(t.LongestSessionTimeout()) })
+			}
+			return ms
 		},
 		Session: env.Config.Session, SyncLimit: env.Config.Ensemble.SyncLimit, Log: env.Runtime.Log,
 	}
@@ -174,6 +183,9 @@ func (s *Service) state(readDisk bool) State {
 	}
 	if now.Phase == zab.PhaseBroadcast && (a.Following == nil || a.TakenOver()) {
 		a.Leader = now.Leader
+	}
+	if s.o.LongestSession != nil && a.follows() {
+		a.LongestSessionMs = s.o.LongestSession()
 	}
 	if s.o.AboveQuota != nil && a.Following != nil && !a.TakenOver() {
 		var stored messages.Zxid

@@ -324,6 +324,20 @@ func TestTakeOverAfterARestart(t *testing.T) {
 	}
 }
 
+// ZooKeeper does not report its limits by default, so troupe takeover needs the timeouts that it has granted.
+func TestFollowersReportTheLongestSessionTimeout(t *testing.T) {
+	t.Parallel()
+	p := startPredecessor(t)
+	p.Connect()
+	e := startFollowers(t, p, 1)
+	servertest.Await(t, "the report has the timeout", func() error {
+		if body := e.Members[0].HTTP(http.MethodGet, "/takeover", "").Body; !strings.Contains(body, "longest_session_timeout_ms") {
+			return errors.New(body)
+		}
+		return nil
+	})
+}
+
 // The report for troupe takeover names an exceeded quota while enforceQuota is unset. No start of a member is refused for it.
 func TestFollowersReportDataAboveAQuota(t *testing.T) {
 	slowtest.Mark(t)

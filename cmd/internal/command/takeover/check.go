@@ -254,6 +254,7 @@ func (m *migration) settings(ctx context.Context, l *Look) {
 	for _, one := range l.Troupe.Members {
 		if one.State != nil {
 			ours = one.State
+			l.checkTimeouts(one.ID, ours, theirs)
 		}
 	}
 	m.limit = time.Duration(ours.TickMs*ours.SyncLimit) * time.Millisecond
@@ -263,15 +264,26 @@ func (m *migration) settings(ctx context.Context, l *Look) {
 	m.limit = m.limit * 4 / 5 // leave the remaining time for thawing
 	if len(theirs) == 0 {
 		l.note("ZooKeeper does not report its settings: compare tickTime, session timeouts and jute.maxbuffer manually")
-		return
+	}
+}
+
+// checkTimeouts blocks the takeover if a server would shorten a session's timeout at a reconnect. The session could then expire while its
+// client still counts on its locks. Higher limits are safe, because a reconnect never gets more than the stored timeout.
+func (l *Look) checkTimeouts(id messages.ServerID, s *takeover.State, theirs map[string]int64) {
+	const harm = "sessions would expire earlier than their clients expect. Raise the setting, and restart that server"
+	if s.LongestSessionMs > s.MaxSessionMs { // ZooKeeper does not report its settings by default
+		l.obstacle("a session has a timeout of %d ms, but maxSessionTimeout is %d ms on server %d: %s",
+			s.LongestSessionMs, s.MaxSessionMs, id, harm)
 	}
 	for _, key := range []struct {
 		name string
 		ours int64
-	}{{"minSessionTimeout", ours.MinSessionMs}, {"maxSessionTimeout", ours.MaxSessionMs}} {
-		if value, ok := theirs[key.name]; ok && value != key.ours {
-			l.note("%s is %d ms in ZooKeeper and %d ms in Troupe: sessions that request a timeout beyond this limit will get a different timeout "+
-				"after the takeover", key.name, value, key.ours)
+	}{{"minSessionTimeout", s.MinSessionMs}, {"maxSessionTimeout", s.MaxSessionMs}} {
+		const differs = "%s is %d ms in ZooKeeper and %d ms on server %d: %s"
+		if value, ok := theirs[key.name]; value > key.ours {
+			l.obstacle(differs, key.name, value, key.ours, id, harm)
+		} else if ok && value < key.ours {
+			l.note(differs, key.name, value, key.ours, id, "new sessions may get a longer timeout")
 		}
 	}
 }

@@ -47,10 +47,18 @@ func TestLook(t *testing.T) {
 			w.ended = last
 			w.aboveQuota = "/app has 3 nodes"
 		}, Ended, last.String()},
-		"other timeouts": {func(w *world) {
+		"a lower maximum timeout": {func(w *world) {
 			w.conf = func(context.Context, string) map[string]int64 { return map[string]int64{"maxSessionTimeout": 90000} }
-		}, Ready, "maxSessionTimeout is 90000 ms in ZooKeeper and 0 ms in Troupe"},
-		"it has ended, nobody has seen how": {func(w *world) { w.kill("zk1", "zk2", "zk3") }, NotReady, "troupe import DIR --dry-run"},
+		}, NotReady, "maxSessionTimeout is 90000 ms in ZooKeeper and 40000 ms on server 1"},
+		"a lower minimum timeout": {func(w *world) {
+			w.conf = func(context.Context, string) map[string]int64 { return map[string]int64{"minSessionTimeout": 10000} }
+		}, NotReady, "minSessionTimeout is 10000 ms in ZooKeeper and 4000 ms on server 3"},
+		"higher timeouts": {func(w *world) {
+			w.conf = func(context.Context, string) map[string]int64 { return map[string]int64{"maxSessionTimeout": 10000} }
+		}, Ready, "maxSessionTimeout is 10000 ms in ZooKeeper and 40000 ms"},
+		"a session at the maximum timeout":    {func(w *world) { w.longestSession = 40000 }, Ready, "compare tickTime"},
+		"a session above the maximum timeout": {func(w *world) { w.longestSession = 90000 }, NotReady, "a session has a timeout of 90000 ms"},
+		"it has ended, nobody has seen how":   {func(w *world) { w.kill("zk1", "zk2", "zk3") }, NotReady, "troupe import DIR --dry-run"},
 		"it has ended, and a person has looked": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
 			w.operatorZxid = last

@@ -27,6 +27,8 @@ const (
 // world simulates both sides: a three-member ZooKeeper led by zk1, and three Troupe servers that follow it. Each test scripts the
 // failures. Everything runs in a synctest bubble with virtual time.
 type world struct {
+	longestSession int64 // milliseconds
+
 	migration
 	text         bytes.Buffer
 	now          map[string]Presence // state of each ZooKeeper member
@@ -130,6 +132,9 @@ func (w *world) report(context.Context) (*takeover.Report, error) {
 			f.Phase, f.Leader, f.Quiet, f.Reason = zookeeper.PhaseLooking, "", 0, "no leader"
 		}
 		s := &takeover.State{State: "observer", Following: f, Ended: w.ended, AboveQuota: w.aboveQuota, TickMs: 2000, SyncLimit: 5}
+		s.MinSessionMs = 4000
+		s.MaxSessionMs = 40000
+		s.LongestSessionMs = w.longestSession
 		if w.taken[id] {
 			f.Phase, s.State, s.Leader = zookeeper.PhaseTakenOver, "follower", 0
 			if len(w.taken) > 1 {
