@@ -328,8 +328,8 @@ func TestTakeOverAfterARestart(t *testing.T) {
 func TestFollowersReportTheLongestSessionTimeout(t *testing.T) {
 	t.Parallel()
 	p := startPredecessor(t)
-	p.Connect()
 	e := startFollowers(t, p, 1)
+	p.Connect()
 	servertest.Await(t, "the report has the timeout", func() error {
 		if body := e.Members[0].HTTP(http.MethodGet, "/takeover", "").Body; !strings.Contains(body, "longest_session_timeout_ms") {
 			return errors.New(body)
