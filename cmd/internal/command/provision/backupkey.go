@@ -38,8 +38,8 @@ func (i *initCommand) checkEncryption(c *hostConfig, list []assignment) error {
 	case declined && hasKey:
 		return fmt.Errorf("the backups of %s are encrypted: to end that, also pass --unset %s", c.host, backupKeySetting)
 	case !declined && !hasKey && leavesDataDisk(dir) && (names(list, backupDirSetting) || names(list, backupKeySetting)):
-		return fmt.Errorf("without %s, anyone who can read %s could read all data: get a key with troupe init --encrypt-backups --out %s, "+
-			"or pass --encrypt-backups=false", backupKeySetting, text.Printable(dir), text.ShellWord(i.out))
+		return fmt.Errorf("without %s, anyone who can read %s could read all data: first get a key with "+
+			"troupe init --encrypt-backups --out %s, or pass --encrypt-backups=false", backupKeySetting, text.Printable(dir), text.ShellWord(i.out))
 	}
 	return nil
 }
