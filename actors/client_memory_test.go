@@ -140,12 +140,13 @@ func TestAcceptedWatchesCanBeRestored(t *testing.T) {
 }
 
 // restorePart sends one request of a restore as the Java client does, which takes the zxid of each reply as the last that it has seen.
+// It uses an ordinary xid.
 func (c *client) restorePart(seen messages.Zxid, from, to int) {
 	q := noWatches(seen)
 	for i := from; i < to; i++ {
 		q.Exist = append(q.Exist, longPath(i))
 	}
-	c.peer.Send(jutetest.Request(messages.XidSetWatches, messages.OpSetWatches, q.Append(nil, messages.OpSetWatches)))
+	c.peer.Send(jutetest.Request(1, messages.OpSetWatches, q.Append(nil, messages.OpSetWatches)))
 	c.p.settle()
 	if frame := c.peer.Receive(); len(frame) > 0 {
 		d := jute.NewDecoder(frame[4:])
@@ -207,6 +208,21 @@ func TestLargeRestoreOfWatchesDoesNotLowerTheZxid(t *testing.T) {
 		t.Errorf("got %v at %v, want %v", f, f.zxid, newest)
 	}
 	c.restorePart(part.RelativeZxid, 0, 128)
+	if c.Zxid != newest {
+		t.Errorf("the client has returned from %v to %v", newest, c.Zxid)
+	}
+}
+
+// The connection itself can answer a read, so the final stage may never see it.
+func TestRestoreAfterAReadDoesNotLowerTheZxid(t *testing.T) {
+	p, _ := newMemoryPipeline(t)
+	c := p.connect(nil)
+	c.mustCreate("/seen")
+	seen := c.Zxid
+	p.connect(nil).mustCreate("/changed")
+	c = p.connect(c)
+	newest := c.call(messages.OpGetData, getRequest("/changed", false)).zxid
+	c.restorePart(seen, 0, 128)
 	if c.Zxid != newest {
 		t.Errorf("the client has returned from %v to %v", newest, c.Zxid)
 	}

@@ -15,6 +15,7 @@ type Request struct {
 	Local      bool       // the session is known to the origin alone; nothing of it is in the tree
 	Fresh      bool       // it must see all that was acknowledged before it came, wherever that was
 	Keeper     bool       `msgpack:"-"` // the client knows ClickHouse Keeper's protocol; set only on the client's own server
+	Opening    bool       `msgpack:"-"` // the connection has sent only pings, logins and setWatches, including this request
 	Received   int64      // monotonic microseconds at which the frame was read, for latencies
 }
 

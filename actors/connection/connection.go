@@ -85,6 +85,7 @@ type Conn struct {
 	out            outputQueue
 	authFailed     bool
 	keeper         bool // the client knows ClickHouse Keeper's protocol; see noteKeeper
+	requested      bool // the client has sent a request other than a ping, a login or a setWatches
 	allowsReadOnly bool // the client accepts a read-only server
 	linearizable   bool // the client's reads are linearizable
 	inputEnded     bool // the client sends nothing more, but may still read
@@ -213,6 +214,7 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 		return nil
 	}
 	c.noteKeeper(h.Op, d.Rest())
+	c.requested = c.requested || (h.Op != messages.OpPing && h.Op.Base() != messages.OpSetWatches)
 	c.submit(h, d.Rest(), len(frame), nowUs)
 	if h.Op == messages.OpCloseSession || (h.Op == messages.OpCheck && !c.opts.ReadOnly) || !known {
 		c.phase = phaseClosed // final answers, then the connection ends; what follows is not read
@@ -237,6 +239,7 @@ func (c *Conn) fillRequest(r *messages.Request, h jute.RequestHeader, body []byt
 	r.Conn, r.Session, r.Identities = c.id, c.session, c.identities
 	r.Xid, r.Op, r.Body = h.Xid, h.Op, body
 	r.Fresh, r.Keeper, r.Received = c.linearizable, c.keeper, nowUs
+	r.Opening = !c.requested
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {

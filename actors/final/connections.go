@@ -17,8 +17,7 @@ type connState struct {
 	dirty      bool          // it is in encoder.dirty
 	closed     bool
 	clickHouse bool // the client has requested Keeper's features; see clientCode
-	replied    bool // a request other than a ping or a restore of watches has been answered
-	advanced   bool // the reply to a restore had the newest zxid, although more parts may follow; see setWatches
+	advanced   bool // the last reply was to a restore, and had the newest zxid although more parts may follow; see setWatches
 }
 
 // addIdentities records the client's identities. A connection only gains identities, so the longer list is the newer one. A request that

@@ -70,8 +70,8 @@ func (enc *encoder) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 	xid := r.Xid
 	if r.Op == messages.OpPing {
 		xid = messages.XidPing
-	} else if xid != messages.XidSetWatches {
-		c.replied = true
+	} else {
+		c.advanced = false
 	}
 	header := jute.ReplyHeader{Xid: xid, Zxid: zxid}
 	if code != messages.ErrOK {

@@ -85,16 +85,16 @@ func (ws *watchSet) setWatches(c *connState, r *messages.Request, d *jute.Decode
 		return
 	}
 	// The client takes the reply's zxid as seen. If the connection ends before the last part, the next restore must still report the changes
-	// since `seen`. After any other reply, a lower zxid would let the client reconnect to a server that is behind. Libraries that use an
-	// ordinary xid may have received such a reply from DirectReads.
+	// since `seen`. After any other reply, a lower zxid would let the client reconnect to a server that is behind. The xid does not
+	// identify a restore, because the Java client sends an ordinary one.
 	zxid := ws.tree.LastZxid()
-	if r.Xid == messages.XidSetWatches && seen > 0 && !c.replied {
-		c.advanced = len(r.Body) < restorePartBytes && !c.closed
-		if !c.advanced {
-			zxid = min(zxid, messages.Zxid(seen))
-		}
+	opening := r.Opening && seen > 0
+	incomplete := len(r.Body) >= restorePartBytes || c.closed
+	if opening && incomplete {
+		zxid = min(zxid, messages.Zxid(seen))
 	}
 	ws.replies.header(c, r, zxid, messages.ErrOK)
+	c.advanced = opening && !incomplete
 }
 
 // restoreLists restores the watches of all lists. It returns false at a null list; as in ZooKeeper, the lists before that one count.

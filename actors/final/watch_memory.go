@@ -87,7 +87,7 @@ func (ws *watchSet) evictWatcher(conn messages.ConnID, setting string) {
 func (ws *watchSet) largestWatcher() (largest messages.ConnID) {
 	var most int64
 	ws.table.EachConn(func(conn messages.ConnID, _ int) {
-		if c := ws.conns.byID[conn]; c != nil && c.advanced && !c.replied {
+		if c := ws.conns.byID[conn]; c != nil && c.advanced {
 			return
 		}
 		if _, bytes := ws.table.ConnMemory(conn); bytes > most || (bytes == most && conn > largest) {

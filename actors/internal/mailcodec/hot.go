@@ -27,12 +27,13 @@ type requestRecord struct {
 	xid, op, body, identities field32
 	origin                    field8
 	local, fresh, keeper      boolField
+	opening                   boolField
 	received                  field64
 }
 
 func (m *Message) request(q *messages.Request) {
 	r := add[requestRecord](m)
-	r.array.set(12)
+	r.array.set(13)
 	r.conn.set(msgpcode.Uint64, uint64(q.Conn))
 	r.session.set(msgpcode.Int64, uint64(q.Session))
 	r.ticket.set(msgpcode.Uint64, uint64(q.Ticket))
@@ -45,6 +46,7 @@ func (m *Message) request(q *messages.Request) {
 	r.local.set(q.Local)
 	r.fresh.set(q.Fresh)
 	r.keeper.set(q.Keeper)
+	r.opening.set(q.Opening)
 	r.received.set(msgpcode.Int64, uint64(q.Received))
 }
 
@@ -61,6 +63,7 @@ func (d *decoder) request(q *messages.Request) {
 	q.Local = r.local.get()
 	q.Fresh = r.fresh.get()
 	q.Keeper = r.keeper.get()
+	q.Opening = r.opening.get()
 	q.Received = int64(r.received.get())
 }
 

@@ -75,6 +75,7 @@ for entry in table.ROWS:
 for refusal in refusals.ROWS:
     register(refusal.name, lambda refusal=refusal: run_refusal(refusal))
 register("restored_watch", lambda: run_row(restored.restored_watch_on_private_node, restored.WANT, {}, False))
+register("restore_cut_short", lambda: run_row(restored.restore_cut_short_by_a_limit, {table.JAVA: "ok"}, {}, False))
 register("ping_after_idle_period", lambda: run_raw(table.ping_after_idle_period))
 for library, why in missing.items():
     register(library, lambda why=why: skip(why))

@@ -48,17 +48,26 @@ class Server:
     def __exit__(self, *_):
         self._stack.close()
 
-    def _start(self, stack):
+    def restart(self, keys: dict[str, str]) -> None:
+        """Kills the process, and starts another one on the same data and port with these additional keys."""
+        self._process.kill()
+        self._process.wait()
+        self._launch(self._stack, keys)
+
+    def _launch(self, stack: contextlib.ExitStack, keys: dict[str, str]) -> None:
         config = os.path.join(self.directory, "zoo.cfg")
         with open(config, "w") as out:
-            out.writelines("%s=%s\n" % pair for pair in {**self._keys, "clientPort": self.port}.items())
+            out.writelines("%s=%s\n" % pair for pair in {**self._keys, **keys, "clientPort": self.port}.items())
         # The harness leaves a row behind if it takes too long, so the server must end with its parent.
         command = self._prefix + ["setpriv", "--pdeathsig", "KILL", BINARY, "serve", config]
-        with open(os.path.join(self.directory, "server.log"), "w") as log:
+        with open(os.path.join(self.directory, "server.log"), "a") as log:
             self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         stack.callback(self._process.wait)
         stack.callback(self._process.kill)
         eventually(self._serves, "the start of the server in " + self.directory, 60)
+
+    def _start(self, stack: contextlib.ExitStack) -> None:
+        self._launch(stack, {})
         self.admin = KazooClient("127.0.0.1:%d" % self.port, timeout=40, auth_data=[("digest", "test:test")])
         stack.callback(self.admin.stop)
         self.admin.start(60)
