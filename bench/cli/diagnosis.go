@@ -22,7 +22,8 @@ const discoveryTimeout = 8 * time.Second
 // watch makes the runs of f.cfg collect the evidence for their conclusions. A failure only leaves them without the servers' diagnoses.
 func (f *flags) watch(ctx context.Context) *bottleneck.Watcher {
 	w := &bottleneck.Watcher{
-		Delay: bottleneck.MinRun, Missing: "Compare the traffic with the speed of the link, and check the servers' CPU and disk usage.",
+		Delay: bottleneck.MinRun, Duration: f.cfg.Duration,
+		Missing: "Compare the traffic with the speed of the link, and check the servers' CPU and disk usage.",
 	}
 	f.cfg.Observe = w.Observe(ctx)
 	if !strings.Contains(f.identifyServers(ctx), "Troupe") {

@@ -13,8 +13,9 @@ import (
 	"github.com/troupekeeper/troupe/server/tool/adminport"
 )
 
-// membersTimeout limits the wait for the other members, which delays the polls. A server itself waits for seconds for a silent one.
-const membersTimeout = 500 * time.Millisecond
+// minMembersTimeout limits the wait for the other members in a short run, because it delays the polls. A server itself waits for seconds
+// for a silent one. A longer run waits for a tenth of its duration, because busy members respond late.
+const minMembersTimeout = 500 * time.Millisecond
 
 // member is a member in the response of /status. Its totals are zero if it has not responded, or if its release has none.
 type member struct {
@@ -36,13 +37,14 @@ type totals struct {
 }
 
 // fetchMembers returns the members of a server's ensemble, only the server itself if another member is slow, or none if it fails.
-func fetchMembers(ctx context.Context, port *adminport.Port) []member {
+func (w *Watcher) fetchMembers(ctx context.Context, port *adminport.Port) []member {
+	timeout := min(max(minMembersTimeout, w.Duration/10), requestTimeout)
 	var self member
-	if getWithin(ctx, pollInterval, port, "/status", url.Values{"member": {"self"}}, &self.Facts) != nil {
+	if getWithin(ctx, max(pollInterval, timeout), port, "/status", url.Values{"member": {"self"}}, &self.Facts) != nil {
 		return nil
 	}
 	var status struct{ Members []member }
-	if getWithin(ctx, membersTimeout, port, "/status", nil, &status) != nil {
+	if getWithin(ctx, timeout, port, "/status", nil, &status) != nil {
 		self.ID = self.Facts.ID
 		return []member{self}
 	}

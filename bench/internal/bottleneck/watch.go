@@ -39,6 +39,8 @@ type Watcher struct {
 	MaxConnections int
 	// Delay is the time from the start of a measurement to the first poll.
 	Delay time.Duration
+	// Duration is the planned length of a measurement; 0 if it is unknown.
+	Duration time.Duration
 
 	polls   sync.WaitGroup
 	turn    sync.Mutex // held while one measurement is polled, so that each server needs only one connection
@@ -133,10 +135,10 @@ func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}
 	for i, port := range w.Ports {
 		all.Go(func() {
 			s := &d.servers[i]
-			s.before = fetchMembers(ctx, port)
+			s.before = w.fetchMembers(ctx, port)
 			w.poll(ctx, s, port, began, ended)
 			if !s.failed {
-				s.after = fetchMembers(ctx, port)
+				s.after = w.fetchMembers(ctx, port)
 			}
 		})
 	}
