@@ -58,7 +58,7 @@ func TestLook(t *testing.T) {
 		}, Ready, "maxSessionTimeout is 10000 ms in ZooKeeper and 40000 ms"},
 		"a session at the maximum timeout":    {func(w *world) { w.longestSession = 40000 }, Ready, "compare tickTime"},
 		"a session above the maximum timeout": {func(w *world) { w.longestSession = 90000 }, NotReady, "a session has a timeout of 90000 ms"},
-		"it has ended, nobody has seen how":   {func(w *world) { w.kill("zk1", "zk2", "zk3") }, NotReady, "troupe import DIR --dry-run"},
+		"it has ended without a witness":      {func(w *world) { w.kill("zk1", "zk2", "zk3") }, NotReady, "troupe import DIR --dry-run"},
 		"it has ended, and a person has looked": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
 			w.operatorZxid = last
