@@ -113,7 +113,8 @@ func (c *campaign) awaitReplies(n int64) {
 func (w *worker) run(ctx context.Context, s *testServer) {
 	defer w.Disconnect()
 	for w.work(ctx, s) {
-		if _, err := w.Do(ctx, guarantees.Request{Op: messages.OpCloseSession}); err != nil || w.Connect(ctx, s.Address()) != nil {
+		// Do would stop the worker if one of the load's pending writes fails.
+		if _, err := w.Call(ctx, guarantees.Request{Op: messages.OpCloseSession}); err != nil || w.Connect(ctx, s.Address()) != nil {
 			return
 		}
 	}
