@@ -16,7 +16,11 @@ def connect(hosts=None, timeout=SESSION_SECONDS, **options):
     """A started client. It retries a broken connection at once instead of backing off for long."""
     retry = {"max_tries": -1, "delay": 0.05, "backoff": 1, "max_delay": 0.2}
     client = KazooClient(hosts=hosts or harness.SERVER, timeout=timeout, connection_retry=retry, **options)
+    # start can return before the listeners are called. Without the wait, a caller's listener could receive the first CONNECTED.
+    notified = threading.Event()
+    client.add_listener(lambda _: notified.set())
     client.start(timeout=30)
+    notified.wait(30)
     return client
 
 
