@@ -31,13 +31,18 @@ func awaitVerdict(t *testing.T, m *servertest.Member, verdict status.Severity, c
 	t.Helper()
 	servertest.Await(t, fmt.Sprintf("%v reports %s with the finding %q", m, verdict, code), func() error {
 		r = statusReport(t, m)
-		has := code == "" || slices.ContainsFunc(r.Findings, func(f status.Finding) bool { return f.Code == code })
-		if r.Verdict != verdict || !has {
-			return fmt.Errorf("it reports %s: %+v", r.Verdict, r.Findings)
-		}
-		return nil
+		return checkVerdict(r, verdict, code)
 	})
 	return r
+}
+
+// checkVerdict returns an error unless the report has the given verdict and finding.
+func checkVerdict(r *status.Report, verdict status.Severity, code string) error {
+	has := code == "" || slices.ContainsFunc(r.Findings, func(f status.Finding) bool { return f.Code == code })
+	if r.Verdict != verdict || !has {
+		return fmt.Errorf("it reports %s: %+v", r.Verdict, r.Findings)
+	}
+	return nil
 }
 
 // TestVerdictOfAnEnsemble stops the voters of a three-voter ensemble one after another.
@@ -75,11 +80,17 @@ func TestFullDisk(t *testing.T) {
 		o.FS.(*disk.MemFS).Capacity = 3 << 20
 	}})
 	ctx, c := servertest.Context(t), e.Connect()
-	var err error
-	for err == nil {
-		_, err = c.Create(ctx, "/n-", make([]byte, 100_000), client.PersistentSequential)
-	}
-	if r := awaitVerdict(t, e.Members[0], status.Down, status.LogFull); r.Writable {
-		t.Errorf("after %v clients can write: %+v", err, r)
+	var r *status.Report
+	// A snapshot that fails frees its space, so the disk may have to be filled again.
+	servertest.Await(t, "the server reports the full disk", func() error {
+		var err error
+		for err == nil {
+			_, err = c.Create(ctx, "/n-", make([]byte, 100_000), client.PersistentSequential)
+		}
+		r = statusReport(t, e.Members[0])
+		return checkVerdict(r, status.Down, status.LogFull)
+	})
+	if r.Writable {
+		t.Errorf("clients can write: %+v", r)
 	}
 }
